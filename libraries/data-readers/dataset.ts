@@ -160,9 +160,9 @@ export function toTableSource(
   checkLabels(table, manifest)
   const reader = { values: table.labels, read: createLabelReader(table) }
   checkIntegers(table, { ...reader, kind: 'label' }, manifest.label.integers, manifest.label.ignores)
-  const { features: x, rows: count, starts, picks, lastKnown, weights } = table
+  const { features: x, rows: count, starts, picks, lastKnown, weights, readingRows, people } = table
   const labels = manifest.label.type === 'int32' ? toClassIndices(table.labels) : table.labels
-  const extras = { labels, weights, readingRows: table.readingRows, ...(lastKnown && { lastKnown }) }
+  const extras = { labels, weights, readingRows, people, ...(lastKnown && { lastKnown }) }
   if (!starts && !picks) return { ...toSource({ x, y: labels, count, weights }), ...extras }
   const fill: LabeledSource['fill'] = (indices, into) => {
     copyInputs(table, indices, into.x)

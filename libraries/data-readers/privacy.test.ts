@@ -117,6 +117,7 @@ const settings = fc.record(
       TableSettings,
       | 'labelColumns'
       | 'onlyFiles'
+      | 'person'
       | 'partitionColumns'
       | 'groupNumbers'
       | 'extraKeys'

@@ -29,7 +29,7 @@ export interface LastRows {
 export interface TableOptions
   extends
     Omit<SourceSettings, 'labelColumns' | 'lastRow'>,
-    Omit<SampleSettings, 'maximumBytes' | 'mayLackValues' | 'groupIds' | 'longForm'>,
+    Omit<SampleSettings, 'maximumBytes' | 'mayLackValues' | 'groupIds' | 'personIds' | 'longForm'>,
     Limits {
   /** The model takes no labels. The label columns are then neither read nor used as default features. */
   readonly unlabeled?: boolean | undefined
@@ -99,6 +99,7 @@ async function readSamples(
       rows: read,
       mayLackValues,
       groupIds,
+      personIds,
       listGroups,
     } = await readSeries(source, {
       ...settings,
@@ -120,7 +121,7 @@ async function readSamples(
     if (delayed) onMatches?.(delayed.matches)
     onRows?.(rows)
     checkPadded(rows, settings)
-    const forSamples = { ...settings, groupIds, mayLackValues }
+    const forSamples = { ...settings, groupIds, personIds, mayLackValues }
     return {
       path,
       classes: countClasses(model),

@@ -1,4 +1,5 @@
 // The interface between a campaign and a data set of any kind: a table, a folder of files, or a camera's frames.
+import type { People } from '#federation/statistics/people.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 import type { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import type { Skipped } from '#federation/wire/reports/skipped.ts'
@@ -46,6 +47,7 @@ export interface LabeledSource extends SampleSource {
   readonly lastKnown?: Float32Array | undefined
   /** See HeldValues. */
   readonly readingRows?: Uint32Array | undefined
+  readonly people?: People | undefined
 }
 
 /** How later campaigns recognize the samples of a split. See history.ts. */
@@ -124,10 +126,11 @@ export function selectLabeled(
   indices: Uint32Array,
   isEvaluated = true,
 ): LabeledSource {
-  const { count, lastKnown, readingRows } = source
+  const { count, lastKnown, readingRows, people } = source
   return {
     ...selectSource(source, indices),
     ...(isEvaluated && lastKnown && { lastKnown: selectRows(lastKnown, count, indices) }),
     ...(readingRows && { readingRows: pickRows(readingRows, count, indices) }),
+    ...(people && { people: pickRows(people, count, indices) }),
   }
 }

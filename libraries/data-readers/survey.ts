@@ -15,6 +15,7 @@ export function summarizeTable(
   table: FeatureTable &
     Pick<SampleTable, 'labels' | 'classes' | 'labelShape' | 'featureRows' | 'readingRows'> & {
       readonly labelRows?: Float64Array | undefined
+      readonly people?: Float64Array | undefined
     },
   samples: Uint32Array,
   request: SurveyRequest,
@@ -37,8 +38,9 @@ export function summarizeTable(
   const y = selectRows(table.labels, table.rows, samples)
   const labelRows = table.labelRows && pickRows(table.labelRows, table.rows, samples)
   const readingRows = table.readingRows && pickRows(table.readingRows, table.rows, samples)
+  const people = table.people && pickRows(table.people, table.rows, samples)
   return summarize(
-    { x, y, labelRows, readingRows, count: samples.length },
+    { x, y, labelRows, readingRows, people, count: samples.length },
     { classes, ...request, columnOf, countsSamples: owners !== undefined, steps: table.labelShape?.[0] },
   )
 }

@@ -1,7 +1,7 @@
 // Counts the samples that a loss or an update really comes from.
 import type { LabeledSource } from '#data-readers/sample-set.ts'
-import { increment } from '#federation/metrics/statistics/statistic.ts'
 import { raiseFloor } from '#federation/statistics/held-floor.ts'
+import { averageByPerson, PeopleTally } from '#federation/statistics/people.ts'
 import { sum, sumBy } from '#util/sum.ts'
 import type { TrainingManifest } from '#training/index.ts'
 import { getSampleWeight, getTrainingWeight } from '#training/runtime/sample-weights.ts'
@@ -9,7 +9,7 @@ import { newBatch } from '#training/runtime/samples.ts'
 import type { EvaluateJob, ModelFiles } from '../jobs.ts'
 import { getEvaluationMinimum } from '../privacy/min-count.ts'
 
-/** Samples without a label that counts are left out, and repeats of a held reading count once. */
+/** Samples without a label that counts are left out, and repeats of a held reading or of a person count once. */
 export async function hasSamples(
   minimum: number,
   source: LabeledSource,
@@ -61,19 +61,18 @@ export function hasSparseOutput(
 
 /** Whether a class has some samples, but too few. The change of that class's weights is about the sum of their inputs. */
 function hasSmallClass(minimum: number, source: LabeledSource, { label, loss }: TrainingManifest): boolean {
-  const { count, labels } = source
+  const { count, labels, readingRows, people } = source
   const isYesNo = loss.type === 'BinaryCrossEntropy'
   if (!labels || (!isYesNo && label.type !== 'int32')) return false
   const width = labels.length / count
-  const sizes = new Map<number, number>()
+  const sizes = new PeopleTally(raiseFloor(minimum, { count, readingRows }), people)
   for (let first = 0; first < labels.length; first += width) {
     const row = Array.from(labels.subarray(first, first + width))
     // Each yes/no label has two classes of its own. A sequence counts once in each class that it contains.
     const classes = isYesNo ? row.map((value, output) => 2 * output + Math.round(value)) : row
-    for (const index of new Set(classes)) if (index >= 0) increment(sizes, index)
+    for (const index of new Set(classes)) if (index >= 0) sizes.add(index, first / width)
   }
-  const floor = raiseFloor(minimum, source)
-  return [...sizes.values()].some((size) => size < floor)
+  return sizes.hasSmall
 }
 
 /** Weights of samples or classes can let a few rows decide an update. Kish's effective size shows that. */
@@ -82,10 +81,11 @@ export async function hasTrainingSamples(
   source: LabeledSource,
   manifest: TrainingManifest,
 ): Promise<boolean> {
-  const { count, labels: y, weights: own } = source
-  const weights = y
+  const { count, labels: y, weights: own, people } = source
+  const ofSamples = y
     ? new Float64Array(count).map((_, row) => getTrainingWeight({ y, count, weights: own }, row, manifest))
     : own
+  const weights = ofSamples && people ? averageByPerson(ofSamples, people) : ofSamples
   const effective = weights ? sum(weights) ** 2 / sumBy(weights, (weight) => weight ** 2) : count
   // It is NaN if all weights are 0.
   if (!(Math.round(effective) >= minimum)) return false

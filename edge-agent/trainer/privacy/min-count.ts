@@ -27,6 +27,6 @@ export function limitReported(result: EvaluateJobResult, minCount: number | unde
 export function tooFewSamplesError(minCount: number): TrainingFailure {
   return new TrainingFailure(
     'DatasetTooSmall',
-    `the site's policy requires ${minCount} training samples (require.minCount), also of each class and output, and fewer are left; repeats of a held reading count once, and uneven weights of samples or classes lower the count`,
+    `the site's policy requires ${minCount} training samples (require.minCount), also of each class and output, and fewer are left; repeats of a held reading count once, as do the samples of a person if the policy names them, and uneven weights of samples or classes lower the count`,
   )
 }

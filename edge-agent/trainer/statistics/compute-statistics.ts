@@ -20,6 +20,7 @@ export interface StatisticsResponse {
 export function computeStatistics(data: Dataset, request: string): StatisticsResponse {
   const source = {
     rows: data.rows,
+    people: data.people,
     getColumn: (name: string) => extractColumn(data, name),
     getOrigins: (name: string) => extractOrigins(data, name),
   }

@@ -164,6 +164,7 @@ export class FileSet implements SampleSet {
     await this.#store.pinIndex(this.#round)
     source.setHeldOut(indices.heldOut)
     source.protectedGroups = protectedGroups
+    source.people = this.#getPeople(hashed.groups, samples.length)
     const identity = identifyFiles(this.#withSplitGroups(hashed), split)
     // All nodes take the input's layout from the model, so there is nothing to compare.
     return { ...indices, source, identity, columns: computeDigest(Buffer.from('media')) }
@@ -192,7 +193,8 @@ export class FileSet implements SampleSet {
         : (await this.#split(hashed, split)).training
     const table = columns ?? { path, rows: count, featureColumns: [], features: new Float32Array() }
     const surveyed = { ...request, columns: columns ? request.columns : 0 }
-    return summarizeTable({ ...table, labels, labelRows, classes }, training, surveyed)
+    const people = this.#getPeople(groups, count)
+    return summarizeTable({ ...table, labels, labelRows, classes, people }, training, surveyed)
   }
 
   getReport(): LocalReport {
@@ -281,6 +283,11 @@ export class FileSet implements SampleSet {
   async #split(files: SplitFiles, split: SplitOptions): Promise<FileSplit> {
     const kind = this.#isStratified(split) ? HoldoutSplit.STRATIFIED : split.kind
     return splitFiles(this.#withSplitGroups(files), { ...split, kind }, await this.#store.loadTrained())
+  }
+
+  /** A site groups files by the person. Files without groups may all be one person's. */
+  #getPeople(groups: Float64Array | undefined, count: number): Float64Array | undefined {
+    return this.#configuration.person && (groups ?? new Float64Array(count))
   }
 
   #noteGroups({ groups }: SplitFiles, indices: FileSplit): string[] {

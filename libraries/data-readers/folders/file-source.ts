@@ -33,6 +33,7 @@ export class FileSource implements SampleSource {
   readonly content: SampleContent
   /** Set by the split. */
   protectedGroups: Uint32Array | undefined
+  people: Float64Array | undefined
   readonly #records: Records
   /** Each sample's file. */
   readonly #files: Uint32Array

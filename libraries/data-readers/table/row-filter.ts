@@ -36,6 +36,6 @@ export function checkFiltered(kept: number, { filtered = 0 }: Skipped = {}, mini
 /** It also replaces the reader's errors, which would otherwise tell the center about the few rows that it has chosen. */
 export function minimumError(minimum: number): MismatchError {
   return new MismatchError(
-    `the site's policy requires that the data set's where keeps at least ${minimum} readable rows (require.minCount), and leaves out none or at least as many; the site's owner can find the cause with tributary data inspect`,
+    `the site's policy requires that the data set's where keeps at least ${minimum} readable rows (require.minCount), or people if the policy names them, and leaves out none or at least as many; the site's owner can find the cause with tributary data inspect`,
   )
 }

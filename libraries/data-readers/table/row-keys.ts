@@ -18,6 +18,8 @@ export interface RowKeySettings {
   readonly time?: TimeSettings | undefined
   /** Columns that identify a row's group, such as a device id. */
   readonly groupBy?: readonly string[] | undefined
+  /** See windows/people.ts. */
+  readonly person?: readonly string[] | undefined
   readonly where?: Where | undefined
   /**
    * Set under a Rows guarantee. Whether and how a line is used then depends only on that line and the header. Other

@@ -16,6 +16,7 @@ import { keepsRowsApart, type ProtectedUnit } from '../table/row-keys.ts'
 import { withReport } from '../table/report.ts'
 import { checkWeights, isUsableWeight } from '../table/weights.ts'
 import { type RowOrder, sortRows } from './row-order.ts'
+import { identifyRows, onlyCountsPeople } from './people.ts'
 import { checkSize } from './size-limit.ts'
 import { dropIncomplete, dropUnlabeled } from './drop-incomplete.ts'
 import { type HeldValues, traceHeldValues } from './held-values.ts'
@@ -43,12 +44,15 @@ export interface SampleSettings extends LabelEncoding {
   readonly featureColumns?: readonly string[] | undefined
   readonly optionalColumns?: readonly string[] | undefined
   readonly weightColumn?: string | undefined
+  readonly groupBy?: readonly string[] | undefined
   readonly independentRows?: boolean | undefined
   readonly protectedUnit?: ProtectedUnit | undefined
   /** Whether a random split holds out whole groups. */
   readonly splitsGroups?: boolean | undefined
   /** An id for each group number. With them, the samples get `groups`. */
   readonly groupIds?: Float64Array | undefined
+  /** The same for `people`. */
+  readonly personIds?: Float64Array | undefined
 }
 
 /** A table of samples. Read their inputs with the functions of inputs.ts. */
@@ -61,6 +65,7 @@ export interface SampleRows
   readonly spans?: Float64Array
   /** The id of each sample's group. */
   readonly groups?: Float64Array
+  readonly people?: Float64Array
   /** For forecasts: the label columns at each sample's last input row. NaN if missing or ignored. */
   readonly lastKnown?: Float32Array
   /** For delayed labels: see MatchedLabels. */
@@ -110,7 +115,7 @@ function gatherSamples(table: Rows, settings: SampleSettings, delayedLabels?: De
     ...content
   } = table
   const { window } = settings
-  if (areSamples(table, settings)) return content
+  if (areSamples(table, settings)) return { ...content, ...identifyRows(table.groups, settings) }
   const breaks = createBreaks()
   const all = cutTable(orderRows(table, settings), toWindowSpec(settings), breaks)
   const none = checkFound(all, breaks, settings)
@@ -139,26 +144,22 @@ function gatherSamples(table: Rows, settings: SampleSettings, delayedLabels?: De
     ...(labelRows && { labelRows: keepLabeled(labelRows) as Float64Array }),
     ...gatherLastKnown(table, cut),
     ...gatherWeights(table, cut, settings),
-    ...gatherGroups(table, cut, settings),
+    ...identifyRows(table.groups && gatherGroups(table.groups, cut), settings),
     ...traceHeldValues(table, cut, spans, settings),
     spans,
   }
 }
 
 /** Whether each row already is a sample, in file order. */
-function areSamples(
-  { rows, times, groups }: Rows,
-  { window, ahead, mayLackValues, protectedUnit }: SampleSettings,
-): boolean {
-  return (rows === 0 && !protectedUnit) || ![times, groups, window, ahead, mayLackValues].some(Boolean)
+function areSamples({ rows, times, groups }: Rows, settings: SampleSettings): boolean {
+  const { window, ahead, mayLackValues, protectedUnit } = settings
+  const ordered = groups && !onlyCountsPeople(settings)
+  return (rows === 0 && !protectedUnit) || ![times, ordered, window, ahead, mayLackValues].some(Boolean)
 }
 
 /** Without times, groups are interleaved by row number, so one row would shift all later rows of its group. */
-function orderRows(
-  { rows, times, groups }: Rows,
-  { independentRows, protectedUnit }: SampleSettings,
-): RowOrder {
-  const usesGroups = groups && !keepsRowsApart({ independentRows, protectedUnit })
+function orderRows({ rows, times, groups }: Rows, settings: SampleSettings): RowOrder {
+  const usesGroups = groups && !keepsRowsApart(settings) && !onlyCountsPeople(settings)
   return sortRows(rows, { ...(times && { times }), ...(usesGroups && { groups }) })
 }
 
@@ -315,14 +316,8 @@ function gatherWeights(
   return { weights: pickRows(weights, rows, firstLabels) }
 }
 
-function gatherGroups(
-  { groups }: Rows,
-  { order, begins }: WindowSet,
-  { groupIds }: SampleSettings,
-): Pick<SampleRows, 'groups'> {
-  if (!groups || !groupIds) return {}
-  const getId = (begin: number): number => groupIds[groups[order.rows[begin] as number] as number] as number
-  return { groups: new Float64Array(begins).map(getId) }
+function gatherGroups(groups: Uint32Array, { order, begins }: WindowSet): Uint32Array {
+  return begins.map((begin) => groups[order.rows[begin] as number] as number)
 }
 
 /** Returns each sample's time range, from its first input row to its last label row. */

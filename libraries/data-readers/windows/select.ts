@@ -8,6 +8,7 @@ export interface PerSample {
   readonly labels: Float32Array
   readonly spans?: Float64Array
   readonly groups?: Float64Array
+  readonly people?: Float64Array
   readonly lastKnown?: Float32Array
   readonly labelRows?: Float64Array
   readonly weights?: Float32Array
@@ -16,7 +17,16 @@ export interface PerSample {
   readonly readingRows?: Uint32Array
 }
 
-const PER_SAMPLE = ['labels', 'spans', 'groups', 'lastKnown', 'weights', 'labelRows', 'readingRows'] as const
+const PER_SAMPLE = [
+  'labels',
+  'spans',
+  'groups',
+  'people',
+  'lastKnown',
+  'weights',
+  'labelRows',
+  'readingRows',
+] as const
 
 export function selectSamples<Table extends PerSample>(table: Table, samples: Uint32Array): Table {
   const inputs = table.starts ? (['starts'] as const) : (['features', 'featureRows'] as const)

@@ -10,6 +10,7 @@ import { dropDuplicates } from './duplicates.ts'
 import { hashGroupIds, mergeSpellings } from './group-spelling.ts'
 import { readWithGuesses } from './infer-settings.ts'
 import { UNUSED, getTag, listTags } from './long-form.ts'
+import { countFilteredPeople, identifyPeople, withPersonGroups } from './people.ts'
 import { pivot } from './pivot.ts'
 import type { SampleSettings } from './samples.ts'
 import type { DataSource, RawTable, SourceSettings } from './data-source.ts'
@@ -31,6 +32,8 @@ export interface Series {
   readonly mayLackValues: boolean
   /** By group number. Absent unless a split or a warning needs them. See `hashGroupIds`. */
   readonly groupIds?: Float64Array | undefined
+  /** By group number. */
+  readonly personIds?: Float64Array | undefined
   /** Returns the groupBy cells of each group that has rows, by its number. */
   readonly listGroups: () => Map<number, readonly string[]>
 }
@@ -44,16 +47,16 @@ export async function readSeries(source: DataSource, settings: SeriesSettings): 
 async function readStored(source: DataSource, settings: SeriesSettings): Promise<Series> {
   // A collector writes one row per device and time, in UTC, so no cleaning is needed.
   if (settings.collected) {
-    const raw = await source.read(settings)
+    const raw = await source.read(withPersonGroups(settings))
     return withGroups({ rows: raw.table, mayLackValues: true }, raw)
   }
   checkLongForm(settings)
   const hasWindows = (settings.window?.rows ?? 1) + (settings.ahead ?? 0) > 1
   const isSeries = hasWindows || combinesRows(settings)
-  const raw = await readWithGuesses(source, settings, isSeries).catch((error: unknown) => {
+  const raw = await readWithGuesses(source, withPersonGroups(settings), isSeries).catch((error: unknown) => {
     throw settings.minFilteredRows === undefined ? error : minimumError(settings.minFilteredRows)
   })
-  checkKept(raw, settings)
+  await checkKept(source, raw, settings)
   if (raw.settings.longForm) checkLongTable(raw)
   const { longForm } = raw.settings
   const groupIds = identifyGroups(raw, settings, hasWindows)
@@ -65,28 +68,35 @@ async function readStored(source: DataSource, settings: SeriesSettings): Promise
   return withGroups({ rows, mayLackValues: true, groupIds }, raw)
 }
 
-function withGroups(
-  series: Omit<Series, 'listGroups'>,
-  { settings: { groupBy = [], groupNumbers } }: RawTable,
-): Series {
+function withGroups(series: Omit<Series, 'listGroups'>, raw: RawTable): Series {
+  const { groupBy = [], groupNumbers } = raw.settings
   const listGroups = (): Map<number, readonly string[]> => {
     const cells = groupNumbers.listGroupCells(groupBy)
     return new Map([...new Set(series.rows.groups)].map((group) => [group, cells[group] ?? []]))
   }
-  return { ...series, listGroups }
+  return { ...series, personIds: identifyPeople(raw), listGroups }
 }
 
 function identifyGroups(
-  { settings: { groupBy, groupNumbers } }: RawTable,
+  { settings: { groupBy = [], groupNumbers } }: RawTable,
   settings: SeriesSettings,
   hasWindows: boolean,
 ): Series['groupIds'] {
   const needsIds = settings.protectedUnit?.groupBy ?? settings.splitsGroups ?? !hasWindows
-  return groupBy && needsIds ? hashGroupIds(groupNumbers.listGroupCells(groupBy)) : undefined
+  if (!settings.groupBy || !needsIds) return undefined
+  // The split keeps the data set's own groups together, also if they have several people.
+  const own = settings.person && new Set(settings.groupBy).size
+  return hashGroupIds(groupNumbers.listGroupCells(groupBy).map((cells) => cells.slice(0, own)))
 }
 
-function checkKept(raw: RawTable, { where, protectedUnit, minFilteredRows }: SeriesSettings): void {
-  if (where && !protectedUnit) checkFiltered(countKept(raw), raw.table.skipped, minFilteredRows)
+async function checkKept(source: DataSource, raw: RawTable, settings: SeriesSettings): Promise<void> {
+  const { where, protectedUnit, minFilteredRows: minimum } = settings
+  if (!where || protectedUnit) return
+  checkFiltered(countKept(raw), raw.table.skipped, minimum)
+  const ids = identifyPeople(raw)
+  if (!ids || minimum === undefined) return
+  const kept = new Set(Array.from(raw.table.groups ?? [], (group) => ids[group])).size
+  checkFiltered(kept, { filtered: await countFilteredPeople(source, settings) }, minimum)
 }
 
 function countKept({ table, settings }: RawTable): number {

@@ -2,7 +2,7 @@
 import { sum } from '#util/sum.ts'
 import type { Statistics } from '../wire/generated/tributary.ts'
 import type { StatisticName, Target } from './metric.ts'
-import { UNDER_MIN_COUNT } from './min-count.ts'
+import { type MinCount, UNDER_MIN_COUNT } from './min-count.ts'
 import { type EvaluationSettings, selectMetrics } from './settings.ts'
 import { AnomalyHistogram } from './statistics/anomaly-scores.ts'
 import { encodeTarget, NO_CHANGE, STATISTICS } from './statistics/index.ts'
@@ -36,7 +36,7 @@ export class StatisticsAccumulator {
   readonly #target: Target
   readonly #settings: EvaluationSettings
   readonly #model: Collector[]
-  readonly #minCount: number
+  readonly #minCount: MinCount
   #noChange: Collector[] | undefined
   #anomalies: AnomalyHistogram | undefined
   #rows = 0
@@ -49,7 +49,7 @@ export class StatisticsAccumulator {
   #isFinite = true
 
   /** @param minCount if above 1, the statistics that would describe fewer samples are not collected or not sent */
-  constructor(target: Target, settings: EvaluationSettings, minCount = 0) {
+  constructor(target: Target, settings: EvaluationSettings, minCount: MinCount = { count: 0 }) {
     this.#minCount = minCount
     this.#target = target
     this.#settings = settings
@@ -113,7 +113,7 @@ export class StatisticsAccumulator {
   }
 
   #addScores(scores: Numbers): void {
-    if (this.#settings.anomalyQuantile === undefined || this.#minCount > 1) return
+    if (this.#settings.anomalyQuantile === undefined || this.#minCount.count > 1) return
     this.#anomalies ??= new AnomalyHistogram()
     if (scores.every(Number.isFinite)) this.#anomalies.add(scores)
     else this.#isFinite = false
@@ -135,7 +135,7 @@ export class StatisticsAccumulator {
     const names = [...new Set(needed)].filter((name) => name !== except)
     return names.flatMap((name) => {
       const collector = STATISTICS[name].collect(this.#target, minimumSamples)
-      if (!collector || this.#minCount <= 1) return collector ?? []
+      if (!collector || this.#minCount.count <= 1) return collector ?? []
       return UNDER_MIN_COUNT[name](collector, this.#target, this.#minCount) ?? []
     })
   }

@@ -7,6 +7,7 @@ import { withWeights } from '#training/runtime/sample-source.ts'
 import type { Statistics } from '../wire/generated/tributary.ts'
 import { StatisticsAccumulator, withhold } from './accumulator.ts'
 import type { Target } from './metric.ts'
+import type { MinCount } from './min-count.ts'
 import type { EvaluationSettings } from './settings.ts'
 import { blurWeights, isRough } from './weights.ts'
 import { type HeldSamples, raiseFloor } from '../statistics/held-floor.ts'
@@ -85,6 +86,8 @@ function withRaisedFloor(
   return settings && { ...settings, minimumSamples: raiseFloor(settings.minimumSamples, samples) }
 }
 
-function raiseMinCount({ minCount = 0, samples }: StatisticsRequest): number {
-  return raiseFloor(minCount, samples)
+/** People are counted one by one, so they do not raise the count. */
+function raiseMinCount({ minCount = 0, samples }: StatisticsRequest): MinCount {
+  const { count, readingRows, people } = samples
+  return { count: raiseFloor(minCount, { count, readingRows }), people }
 }

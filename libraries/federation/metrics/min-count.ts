@@ -1,8 +1,15 @@
 // What a site with `require.minCount` sends of each statistic. The type demands a rule for every statistic.
+import { type People, PeopleTally } from '../statistics/people.ts'
 import type { StatisticName, Target } from './metric.ts'
-import { type Collector, increment } from './statistics/statistic.ts'
+import type { Collector } from './statistics/statistic.ts'
 
-type Rule = (collector: Collector, target: Target, minCount: number) => Collector | undefined
+export interface MinCount {
+  readonly count: number
+  /** In the order in which the samples are added. */
+  readonly people?: People | undefined
+}
+
+type Rule = (collector: Collector, target: Target, minimum: MinCount) => Collector | undefined
 
 export const UNDER_MIN_COUNT: Readonly<Record<StatisticName, Rule>> = {
   // These are sums over all samples, and `outputs` already omits an output with too few labels.
@@ -14,8 +21,13 @@ export const UNDER_MIN_COUNT: Readonly<Record<StatisticName, Rule>> = {
 }
 
 /** Sends no class counts if they would give the precision or recall of a class with too few samples. */
-function withoutSmallClasses(collector: Collector, { kind, size }: Target, minCount: number): Collector {
-  const sizes = { labels: new Map<number, number>(), predicted: new Map<number, number>() }
+function withoutSmallClasses(
+  collector: Collector,
+  { kind, size }: Target,
+  { count, people }: MinCount,
+): Collector {
+  const sizes = { labels: new PeopleTally(count, people), predicted: new PeopleTally(count, people) }
+  let added = 0
   // Each yes/no label has two classes of its own.
   const getOffset = (at: number): number => (kind === 'Labels' ? 2 * (at % size) : 0)
   // A mask or a sequence counts once in each class that it contains.
@@ -38,11 +50,11 @@ function withoutSmallClasses(collector: Collector, { kind, size }: Target, minCo
       for (const side of ['labels', 'predicted'] as const)
         for (let first = 0; first < labels.length; first += perRow)
           for (const index of listClasses(observed[side], labels, first, first + perRow))
-            increment(sizes[side], index)
+            sizes[side].add(index, added + first / perRow)
+      added += rows
     },
     finish() {
-      const all = [...sizes.labels.values(), ...sizes.predicted.values()]
-      return all.every((count) => count >= minCount) ? collector.finish() : {}
+      return sizes.labels.hasSmall || sizes.predicted.hasSmall ? {} : collector.finish()
     },
   }
 }

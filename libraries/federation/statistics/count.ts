@@ -2,6 +2,7 @@
 import { sum, sumBy } from '#util/sum.ts'
 import type { Statistics } from '../wire/generated/tributary.ts'
 import { raiseFloor } from './held-floor.ts'
+import { averageByPerson, type People, PeopleTally } from './people.ts'
 import {
   type ColumnCounts,
   type RequestedColumn,
@@ -14,10 +15,22 @@ import { isRevealing, suppressSmallCounts } from './suppress.ts'
 
 export interface ColumnSource {
   readonly rows: number
+  readonly people?: People | undefined
   /** NaN marks a missing value. A category is its index, and an undeclared one is the number of categories. */
   getColumn(name: string): Float32Array
   /** For held values: the row in which each value of the column was read. */
   getOrigins?(name: string): Uint32Array | undefined
+}
+
+interface Values {
+  readonly values: Float32Array
+  readonly people?: People | undefined
+}
+
+interface Floors {
+  /** It is higher if readings are held. */
+  readonly rows: number
+  readonly people: number
 }
 
 /** @param profileFloor the DeviceProfile's minCellCount, which the request cannot lower */
@@ -33,10 +46,11 @@ export function countColumns(
     const origins = source.getOrigins?.(column.name)
     return members.map((rows) => {
       const readingRows = origins && Uint32Array.from(rows, (row) => origins[row] ?? 0)
+      const people = source.people && Float64Array.from(rows, (row) => source.people?.[row] ?? 0)
       return countColumn(
         column,
-        selectRows(values, rows),
-        raiseFloor(floor, { count: rows.length, readingRows }),
+        { values: selectRows(values, rows), people },
+        { rows: raiseFloor(floor, { count: rows.length, readingRows }), people: floor },
       )
     })
   })
@@ -50,10 +64,15 @@ export function countColumns(
 function listGroupRows(request: StatisticsRequest, source: ColumnSource, floor: number): number[][] {
   const members = Array.from({ length: countGroups(request) }, (): number[] => [])
   const keys = request.groupBy && source.getColumn(request.groupBy.column)
-  for (let row = 0; row < source.rows; row++) (members[keys?.[row] ?? 0] ?? members.at(-1))?.push(row)
+  const places = new Uint32Array(source.rows).map((_, row) => {
+    const key = keys?.[row] ?? 0
+    return members[key] ? key : members.length - 1
+  })
+  for (const [row, group] of places.entries()) members[group]?.push(row)
   const sizes = suppressSmallCounts(
     members.map(({ length }) => length),
     floor,
+    source.people && findSmallCells(places, source.people, floor),
   )
   return members.map((rows, group) => rows.slice(0, sizes[group]))
 }
@@ -62,18 +81,43 @@ function selectRows(values: Float32Array, rows: readonly number[]): Float32Array
   return new Float32Array(rows.length).map((_, index) => values[rows[index] ?? 0] ?? NaN)
 }
 
-function countColumn(column: RequestedColumn, all: Float32Array, floor: number): ColumnCounts {
-  const values = all.filter((value) => !Number.isNaN(value))
-  const cells = fillCells(column, values)
-  const located = listLocated(column, values, (cell) => (cells[cell] ?? 0) >= floor)
+function countColumn(column: RequestedColumn, all: Values, floors: Floors): ColumnCounts {
+  const isPresent = (_: number, at: number): boolean => !Number.isNaN(all.values[at])
+  const own = { values: all.values.filter(isPresent), people: all.people?.filter(isPresent) }
+  const { values } = own
+  const places = findCells(column, values)
+  const cells = new Array<number>(countCells(column)).fill(0)
+  for (const cell of places) cells[cell] = (cells[cell] ?? 0) + 1
+  const people = own.people && findSmallCells(places, own.people, floors.people)
+  const isVisible = (cell: number): boolean => (cells[cell] ?? 0) >= floors.rows && !people?.isSmall(cell)
   const hasMoments =
-    !column.categories && !isRevealing(values, floor, located) && !revealsSmallBins(column, values, floor)
+    !column.categories &&
+    !reveals(own, floors, listLocated(column, values, isVisible)) &&
+    !revealsSmallBins(own, places, isVisible, floors)
   return {
     count: values.length,
-    missing: all.length - values.length,
+    missing: all.values.length - values.length,
     ...(hasMoments ? computeMoments(values) : { summed: 0, mean: 0, squares: 0 }),
-    cells: suppressSmallCounts(cells, floor),
+    cells: suppressSmallCounts(cells, floors.rows, people),
   }
+}
+
+/** @param places each row's cell */
+function findSmallCells(places: Uint32Array, people: People, floor: number) {
+  const tally = new PeopleTally(floor, people)
+  for (const [row, cell] of places.entries()) tally.add(cell, row)
+  const isSmall = (cell: number): boolean => !tally.isEnough(cell)
+  const hidden = new Set(people.filter((_, row) => isSmall(places[row] as number)))
+  return {
+    isSmall,
+    enoughRows: hidden.size >= floor ? 0 : raiseFloor(floor, { count: people.length, people }),
+  }
+}
+
+/** A person's rows may hide each other, so the rule also applies to the people's means. */
+function reveals({ values, people }: Values, floors: Floors, known?: Iterable<number>): boolean {
+  if (isRevealing(values, floors.rows, known)) return true
+  return people !== undefined && isRevealing(averageByPerson(values, people), floors.people)
 }
 
 /** Returns the values in visible bins that are narrower than the deviation. The histogram shows about where they are. */
@@ -92,20 +136,22 @@ function listLocated(
 }
 
 /** If each visible bin has one distinct value, as with counts, subtracting them leaves the moments of the small bins. */
-function revealsSmallBins({ binEdges }: RequestedColumn, values: Float32Array, floor: number): boolean {
-  if (!binEdges) return false
-  const edges = binEdges.map((edge) => Math.fround(edge))
-  const bins = new Map<number, { count: number; readonly first: number; varies: boolean }>()
-  for (const value of values) {
-    const cell = findCell(edges, value)
-    const bin = bins.get(cell) ?? { count: 0, first: value, varies: false }
-    bin.count += 1
-    bin.varies ||= value !== bin.first
-    bins.set(cell, bin)
+function revealsSmallBins(
+  { values, people }: Values,
+  places: Uint32Array,
+  isVisible: (cell: number) => boolean,
+  floors: Floors,
+): boolean {
+  const firsts = new Map<number, number>()
+  for (const [row, cell] of places.entries()) {
+    const value = values[row] as number
+    if (!firsts.has(cell)) firsts.set(cell, value)
+    if (isVisible(cell) && value !== firsts.get(cell)) return false
   }
-  if ([...bins.values()].some(({ count, varies }) => count >= floor && varies)) return false
-  const hidden = values.filter((value) => (bins.get(findCell(edges, value))?.count ?? 0) < floor)
-  return hidden.length > 0 && isRevealing(hidden, floor)
+  const isHidden = (_: number, row: number): boolean =>
+    row < places.length && !isVisible(places[row] as number)
+  const hidden = { values: values.filter(isHidden), people: people?.filter(isHidden) }
+  return hidden.values.length > 0 && reveals(hidden, floors)
 }
 
 function computeMoments(values: Float32Array): Pick<ColumnCounts, 'summed' | 'mean' | 'squares'> {
@@ -114,16 +160,15 @@ function computeMoments(values: Float32Array): Pick<ColumnCounts, 'summed' | 'me
   return { summed: values.length, mean, squares }
 }
 
-function fillCells(column: RequestedColumn, values: Float32Array): number[] {
-  const cells = new Array<number>(countCells(column)).fill(0)
-  if (cells.length === 0) return cells
+/** Returns each value's bin or category, or nothing if the column has neither. */
+function findCells(column: RequestedColumn, values: Float32Array): Uint32Array {
+  if (countCells(column) === 0) return new Uint32Array()
   // Values are float32, so 0.7 must be compared with the edge 0.7 rounded in the same way.
   const edges = column.binEdges?.map((edge) => Math.fround(edge))
-  for (const value of values) {
-    const cell = edges ? findCell(edges, value) : value
-    cells[cell] = (cells[cell] ?? 0) + 1
-  }
-  return cells
+  return new Uint32Array(values.length).map((_, row) => {
+    const value = values[row] as number
+    return edges ? findCell(edges, value) : value
+  })
 }
 
 /** As in numpy.histogram, a bin includes its lower edge, and the last bin also includes its upper edge. */

@@ -1,27 +1,36 @@
-// A held value repeats one reading in many samples, so a floor on samples must rise to cover as many real readings.
+// A held value repeats one reading in many samples, and a person can have many, so a floor on samples must rise to
+// cover as many real readings and people.
 import { sum } from '#util/sum.ts'
+import type { People } from './people.ts'
 
 export interface HeldSamples {
   readonly count: number
   /** Row-major, with one row per sample. Samples with the same number in a column share a reading. */
   readonly readingRows?: Uint32Array | undefined
+  readonly people?: People | undefined
 }
 
-/** Returns how many samples always contain `floor` different readings. It exceeds `count` if all of them do not. */
-export function raiseFloor(floor: number, { count, readingRows }: HeldSamples): number {
-  if (!readingRows || floor <= 1) return floor
-  const width = readingRows.length / count
-  let raised = floor
+/** Returns how many samples always contain `floor` readings and people. It exceeds `count` if all of them do not. */
+export function raiseFloor(floor: number, { count, readingRows, people }: HeldSamples): number {
+  if (floor <= 1) return floor
+  const width = (readingRows?.length ?? 0) / count
+  let raised = people ? Math.max(floor, countEnough(floor, people.slice())) : floor
   for (let column = 0; column < width; column++) {
-    const readings = new Uint32Array(count)
-      .map((_, sample) => readingRows[sample * width + column] as number)
-      .sort()
-    const repeats = new Uint32Array(count)
-    for (let at = 0, first = 0; at < count; at++) {
-      if (readings[at] !== readings[first]) first = at
-      repeats[first] = at - first + 1
-    }
-    raised = Math.max(raised, sum(repeats.sort().subarray(1 - floor)) + 1)
+    const readings = new Uint32Array(count).map(
+      (_, sample) => readingRows?.[sample * width + column] as number,
+    )
+    raised = Math.max(raised, countEnough(floor, readings))
   }
   return raised
+}
+
+/** Sorts `owners` in place. */
+function countEnough(floor: number, owners: Uint32Array | Float64Array): number {
+  owners.sort()
+  const repeats = new Uint32Array(owners.length)
+  for (let at = 0, first = 0; at < owners.length; at++) {
+    if (owners[at] !== owners[first]) first = at
+    repeats[first] = at - first + 1
+  }
+  return sum(repeats.sort().subarray(1 - floor)) + 1
 }

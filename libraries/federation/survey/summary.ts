@@ -2,6 +2,7 @@
 // minimum sample count and the rule in coarse.ts keep the summary from revealing an individual sample's values.
 import { type Cells, getMagnitude, protectMoments } from './coarse.ts'
 import { type HeldSamples, raiseFloor } from '../statistics/held-floor.ts'
+import { PeopleTally } from '../statistics/people.ts'
 
 export interface ColumnSummary {
   /** Number of non-missing values. */
@@ -90,9 +91,9 @@ export function summarize(samples: SurveySamples, options: SurveyOptions): Summa
   }
   return {
     samples: count,
-    columns: summarizeColumns(x, count, { ...options, steps: 1 }),
+    columns: summarizeColumns(x, samples, { ...options, steps: 1 }),
     classes: classes === 0 ? [] : countClasses(y, classes),
-    ...(labels > 0 && { labels: { columns: summarizeColumns(readLabels(), count, labelOptions) } }),
+    ...(labels > 0 && { labels: { columns: summarizeColumns(readLabels(), samples, labelOptions) } }),
   }
 }
 
@@ -108,7 +109,7 @@ function listLabelOrigins({ y, count, readingRows }: SurveySamples): Uint32Array
 
 function summarizeColumns(
   values: Values | RowReader,
-  count: number,
+  { count, people }: HeldSamples,
   { minimum, columns, columnOf, countsSamples, steps = 1 }: Omit<SurveyOptions, 'classes'>,
 ): ColumnSummary[] {
   if (columns === 0) return []
@@ -126,9 +127,14 @@ function summarizeColumns(
   for (let sample = 0; sample < count; sample++) addValues(read(sample), places, sample)
   // Use two passes, because the one-pass variance formula loses precision for large values.
   for (let sample = 0; sample < count; sample++) addSquares(read(sample), places)
+  const tally = people && new PeopleTally(minimum, people)
+  for (let sample = 0; tally && sample < count; sample++)
+    for (const [place, value] of read(sample).entries())
+      if (!Number.isNaN(value)) tally.add(columnOf(place), sample)
   const positions = Map.groupBy(new Array<number>(source.width).keys(), (place) => source.columnOf(place))
   return sums.map((column, index) => {
-    if ((countsSamples ? column.samples : column.count) < minimum) return EMPTY_COLUMN
+    if ((countsSamples ? column.samples : column.count) < minimum || tally?.isEnough(index) === false)
+      return EMPTY_COLUMN
     const byStep = Map.groupBy(positions.get(index) ?? [], (place) =>
       Math.floor((place * steps) / source.width),
     )

@@ -1,0 +1,67 @@
+// A site's owner can name the column of the person. It is read as a further group, so that no sample mixes people.
+import { sumBy } from '#util/sum.ts'
+import { isNoId, type RowKeySettings } from '../table/row-keys.ts'
+import { countByClass } from '../stratified.ts'
+import type { DataSource, RawTable, SourceSettings } from './data-source.ts'
+import { hashGroupIds } from './group-spelling.ts'
+import type { SampleRows, SampleSettings } from './samples.ts'
+
+type Settings = Pick<RowKeySettings, 'groupBy' | 'person'>
+
+/** The data set's own groups come first. */
+export function withPersonGroups<Given extends Settings>(settings: Given): Given {
+  const { groupBy = [], person } = settings
+  return person ? { ...settings, groupBy: [...new Set([...groupBy, ...person])] } : settings
+}
+
+/** Returns an id for the person of each group number. All cells such as NULL count as one person. */
+export function identifyPeople({ settings }: RawTable): Float64Array | undefined {
+  const { groupBy = [], person, groupNumbers } = settings
+  if (!person) return undefined
+  const toPerson = (cells: readonly string[]): string[] => {
+    const own = person.map((name) => cells[groupBy.indexOf(name)] ?? '')
+    return own.some(isNoId) ? [] : own
+  }
+  return hashGroupIds(groupNumbers.listGroupCells(groupBy).map(toPerson))
+}
+
+/** Single rows then keep their order, so that naming the person changes no split. */
+export function onlyCountsPeople({ personIds, groupBy, window, ahead }: SampleSettings): boolean {
+  return personIds !== undefined && !groupBy && !window && !ahead
+}
+
+/** @param numbers the group number of each sample */
+export function identifyRows(
+  numbers: Uint32Array | undefined,
+  { groupIds, personIds }: SampleSettings,
+): Pick<SampleRows, 'groups' | 'people'> {
+  if (!numbers) return {}
+  const lookUp = (ids: Float64Array): Float64Array =>
+    new Float64Array(numbers).map((group) => ids[group] as number)
+  return { ...(groupIds && { groups: lookUp(groupIds) }), ...(personIds && { people: lookUp(personIds) }) }
+}
+
+/** Counts the people of whom `where` leaves out a row. No other cell of such a row is parsed, so this reads the ids again. */
+export async function countFilteredPeople(source: DataSource, settings: SourceSettings): Promise<number> {
+  const { person: groupBy, person, csv, sqlite, sheet, rename, onlyFiles, lastRow, grows } = settings
+  const layout = {
+    csv,
+    sqlite,
+    sheet,
+    rename,
+    onlyFiles,
+    lastRow,
+    grows,
+    featureColumns: [],
+    labelColumns: [],
+  }
+  const countRows = async (where?: SourceSettings['where']): Promise<Map<number, number>> => {
+    // Under a protected unit, no row without an id makes the read fail.
+    const unit = { independentRows: true, protectedUnit: { groupBy } }
+    const raw = await source.read({ ...layout, ...unit, groupBy, person, where })
+    const ids = identifyPeople(raw)
+    return countByClass(Float64Array.from(raw.table.groups ?? [], (group) => ids?.[group] ?? 0))
+  }
+  const kept = await countRows(settings.where)
+  return sumBy(await countRows(), ([id, rows]) => Number(rows > (kept.get(id) ?? 0)))
+}
