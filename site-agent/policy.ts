@@ -6,6 +6,7 @@ import { DatasetConfiguration } from '#data-readers/configuration.ts'
 import { ALL_COLUMNS } from '#data-readers/table/column-rules.ts'
 import { SettingsError } from '#edge-agent/settings-error.ts'
 import { BOUNDS } from '#federation/privacy/settings.ts'
+import { areSameColumns } from '#federation/privacy/unit.ts'
 import { isDigest } from '#util/digest.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { readFileBounded } from '#util/files/bounded.ts'
@@ -59,7 +60,9 @@ const DatasetPolicy = z.strictObject({
   sheet: Name.optional(),
   /** With this, `columns` lists tags. The two columns need not be listed, so no other setting can read them. */
   longForm: z.strictObject({ tagColumn: Name, valueColumn: Name }).optional(),
-  /** `columns`, `convert` and `require.groupBy` use the new names. */
+  /** The columns that say whose row it is. Floors then count people, and a guarantee must protect them. */
+  person: z.preprocess((given) => (typeof given === 'string' ? [given] : given), BOUNDS.groupBy).optional(),
+  /** `columns`, `convert`, `person` and `require.groupBy` use the new names. */
   rename: reader.rename.refine(
     (names = {}) => isUnique(Object.values(names)),
     'expected a different new name for each column',
@@ -73,7 +76,7 @@ const DatasetPolicy = z.strictObject({
     .strictObject({
       guarantee: z.enum(['Any', 'Rows']),
       maxEpsilon: z.number().gt(0),
-      /** The unit of `guarantee`, `maxEpsilon` and `budget`. Default: one row. */
+      /** The unit of `guarantee`, `maxEpsilon` and `budget`. Default: `person`, or one row. */
       groupBy: BOUNDS.groupBy,
       minMembers: BOUNDS.minMembers,
       minCount: z.int().min(1),
@@ -83,6 +86,12 @@ const DatasetPolicy = z.strictObject({
   budget: z.strictObject({ epsilon: z.number().gt(0), delta: z.number().gt(0).max(0.001) }).optional(),
 })
 export type DatasetPolicy = z.infer<typeof DatasetPolicy> & { path: string }
+
+/** The unit that the policy's guarantee and budget are about. Undefined means one row. */
+export const getProtectedColumns = ({
+  person,
+  require,
+}: Pick<DatasetPolicy, 'person' | 'require'>): string[] | undefined => person ?? require.groupBy
 
 /** The settings of the reader that the owner has chosen instead of the center. */
 export function getFixedSettings({
@@ -161,7 +170,7 @@ export function toPolicy(value: unknown, paths: Readonly<Record<string, string>>
       if (path === undefined || other !== undefined)
         throw new Error(`datasets.${name}: give its path either here or with --dataset ${name}=PATH`)
       checkNewNames(name, rules)
-      return [name, { ...rules, path }]
+      return [name, { ...withPerson(name, rules), path }]
     }),
   )
   for (const [name, trainer] of Object.entries(policy.trainers)) {
@@ -172,17 +181,26 @@ export function toPolicy(value: unknown, paths: Readonly<Record<string, string>>
   return { ...policy, datasets, trainers: new Map(Object.entries(policy.trainers)) }
 }
 
+/** The center can only group by the person, and needs to for a guarantee, so a list of columns always has it. */
+function withPerson(dataset: string, rules: z.infer<typeof DatasetPolicy>): typeof rules {
+  const { person, columns, require } = rules
+  if (!person) return rules
+  if (require.groupBy && !areSameColumns(person, require.groupBy))
+    throw new Error(
+      `datasets.${dataset}: person is ${person.join(', ')}, but require.groupBy is ${require.groupBy.join(', ')}; remove require.groupBy, because a guarantee protects the person`,
+    )
+  return { ...rules, ...(columns && { columns: [...new Set([...columns, ...person])] }) }
+}
+
 /** A conversion under the file's name would never apply. */
-function checkNewNames(
-  dataset: string,
-  { rename = {}, convert = [], require }: z.infer<typeof DatasetPolicy>,
-): void {
-  const old = [...convert.map(({ name }) => name), ...(require.groupBy ?? [])].find(
+function checkNewNames(dataset: string, rules: z.infer<typeof DatasetPolicy>): void {
+  const { rename = {}, convert = [] } = rules
+  const old = [...convert.map(({ name }) => name), ...(getProtectedColumns(rules) ?? [])].find(
     (name) => Object.hasOwn(rename, name) && !Object.values(rename).includes(name),
   )
   if (old !== undefined)
     throw new Error(
-      `datasets.${dataset}: ${old} is renamed, so write ${rename[old]} in convert and require.groupBy`,
+      `datasets.${dataset}: ${old} is renamed, so write ${rename[old]} in convert, person and require.groupBy`,
     )
 }
 

@@ -19,6 +19,7 @@ import type { DatasetPolicy, SitePolicy } from './policy.ts'
 import { Refusal } from './refusal.ts'
 import type { JudgeContext, SiteVerdict } from './review/campaign.ts'
 import { describePlace, locateFiles } from './review/files.ts'
+import { listGaps } from './review/rules.ts'
 import { type LocalStatus, type SiteIdentity, formatCampaignState } from './state.ts'
 import { toWording } from './work/jobs.ts'
 
@@ -116,9 +117,9 @@ export class SiteReporter {
       problems: [...problems].flatMap(([reason, cause]) =>
         cause ? `${reason}: ${getErrorMessage(cause)}` : [],
       ),
-      datasets: await Promise.all(
-        [...policy.datasets].map(([name, dataset]) => this.#describeDataset(name, dataset)),
-      ),
+      datasets: (
+        await Promise.all([...policy.datasets].map(([name, dataset]) => this.#describeDataset(name, dataset)))
+      ).flat(),
       campaigns: campaigns.map(
         ({
           assignment: { namespace, name, uid },
@@ -145,11 +146,14 @@ export class SiteReporter {
     }
   }
 
-  async #describeDataset(name: string, dataset: DatasetPolicy): Promise<string> {
+  async #describeDataset(name: string, dataset: DatasetPolicy): Promise<string[]> {
     const place = await locateFiles(dataset).then(
       (files) => `is at ${describePlace(files, dataset)}`,
       (error: unknown) => `cannot be opened: ${getErrorMessage(error)}`,
     )
-    return `data set ${name} ${place}; ${this.#context.account.describe(name, dataset)}`
+    return [
+      `data set ${name} ${place}; ${this.#context.account.describe(name, dataset)}`,
+      ...listGaps(dataset).map((gap) => `warning: data set ${name}: ${gap}`),
+    ]
   }
 }

@@ -17,14 +17,15 @@ const typeOf = ({ plan }: Proposal): CampaignType => getPlanType(plan)
 /** With `privacy`, the pod itself withholds much; see edge-agent/trainer/privacy/disclosure.ts. */
 const isPlain = ({ plan }: Proposal): boolean => !isPrivate(plan)
 const when = (proposal: Proposal): string => (typeOf(proposal).hasUpdates ? 'each round' : 'once')
+const getCounted = ({ person }: ReviewFacts['dataset']): string => (person ? 'people' : 'samples')
 const withNoise = ({ rows }: Proposal): string => (rows ? 'with noise' : 'without noise')
 
 const TOPICS = {
-  survey: ({ proposal }) =>
+  survey: ({ proposal, dataset }) =>
     proposal.activities.includes('Survey') &&
-    `once, from ${getMinCount(proposal)} samples on: the count, mean and deviation of each column and of the label, and the count of each class`,
-  cells: ({ proposal }) =>
-    `once, for each column and group above: counts, missing values, mean, deviation, and histogram or category counts; cells below ${getMinCount(proposal)} rows are suppressed`,
+    `once, from ${getMinCount(proposal)} ${getCounted(dataset)} on: the count, mean and deviation of each column and of the label, and the count of each class`,
+  cells: ({ proposal, dataset }) =>
+    `once, for each column and group above: counts, missing values, mean, deviation, and histogram or category counts; cells below ${getMinCount(proposal)} ${dataset.person ? 'people' : 'rows'} are suppressed`,
   update: describeUpdate,
   histograms: describeHistogramSizes,
   training: describeTraining,
@@ -82,7 +83,7 @@ function isSent(proposal: Proposal, topic: string): boolean {
 
 function fromMinCount({ dataset, proposal }: ReviewFacts): string {
   const minCount = getOwnMinCount(dataset, proposal)
-  return minCount === undefined ? '' : `, from ${minCount} samples on`
+  return minCount === undefined ? '' : `, from ${minCount} ${getCounted(dataset)} on`
 }
 
 function describeUpdate(facts: ReviewFacts): string {
@@ -121,6 +122,6 @@ function describeSums({ proposal, dataset }: ReviewFacts): string | false {
   const parts =
     minCount === undefined
       ? "class counts, a confusion matrix or single samples' scores"
-      : `a confusion matrix whose classes have at least ${minCount} samples`
-  return `with the metrics, from ${getMinCount(proposal)} samples on: the sums behind them and the baselines, such as ${parts}`
+      : `a confusion matrix whose classes have at least ${minCount} ${getCounted(dataset)}`
+  return `with the metrics, from ${getMinCount(proposal)} ${getCounted(dataset)} on: the sums behind them and the baselines, such as ${parts}`
 }

@@ -12,7 +12,7 @@ import { describeNewerFormat } from '#util/files/format-version.ts'
 import { readRecord, writeRecord, listDirectory } from '#util/files/records.ts'
 import { memoize } from '#util/memoize.ts'
 import { getErrorMessage } from '#util/errors.ts'
-import type { DatasetPolicy } from '../policy.ts'
+import { type DatasetPolicy, getProtectedColumns } from '../policy.ts'
 import { Refusal } from '../refusal.ts'
 import { getUnit } from './own-settings.ts'
 import type { Proposal } from './proposal.ts'
@@ -74,7 +74,7 @@ const describeUnit = ({ names }: Unit): string => `each ${names?.join(' and ') ?
 
 /** Without a campaign or a limit that names a unit, the last one that was used matters most. */
 function chooseUnit(policy: DatasetPolicy, entries: readonly Entry[], added?: Entry): Unit {
-  const { groupBy: names } = policy.require
+  const names = getProtectedColumns(policy)
   const shown = added ?? ((names ?? policy.budget) ? undefined : entries.at(-1))
   return shown ? getEntryUnit(shown) : { names, columns: getUnit(policy, names) }
 }

@@ -65,6 +65,8 @@ const USES: Uses = {
   otherCategory: none,
   padding: none,
   path: none,
+  // The site refuses these two from the center.
+  person: none,
   protectedUnit: none,
   reread: none,
   scaledLabels: none,
@@ -79,7 +81,7 @@ const USES: Uses = {
 }
 
 const MAX_NAMES = 5
-const LABEL_TABLES = new Set(['Table', 'LabelStudio', 'Parquet'])
+export const LABEL_TABLES = new Set(['Table', 'LabelStudio', 'Parquet'])
 
 export function checkColumns(
   dataset: string,

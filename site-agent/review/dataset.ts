@@ -43,6 +43,8 @@ export async function locateDataset(policy: DatasetPolicy, reading: Reading): Pr
     PATH_FIELDS.find((field) => field in data) ??
     ['file', 'directory'].find((field) => labels?.[field] !== undefined)
   if (given) throw new Refusal(`the assignment sets ${given}, but only the site chooses its paths`)
+  if ('person' in data)
+    throw new Refusal("the assignment sets person, which only follows from the site's policy")
   if ('protectedUnit' in data)
     throw new Refusal('the assignment sets protectedUnit, which only follows from the guarantee')
   const field = labels && LABEL_PATHS.get(labels.type)
@@ -91,11 +93,15 @@ async function openFiles(policy: DatasetPolicy, { dataset, trainer }: Reading): 
 
 /** Returns the settings that the policy adds to the center's. */
 function limitReading(policy: DatasetPolicy, { dataset, data, trainer, rows }: Reading): object {
-  const { columns, convert } = policy
+  const { columns, convert, person } = policy
   const fixed = Object.entries(getFixedSettings(policy))
   if (trainer !== undefined && (columns ?? Object.keys(getReaderSettings(policy)).length > 0))
     throw new Refusal(
       `the site's policy limits or changes the columns, table or sheet of data set ${dataset}, so no trainer may read its files`,
+    )
+  if (trainer !== undefined && person)
+    throw new Refusal(
+      `the site's policy names the person of data set ${dataset}, so no trainer may read its files: the site could not count the people behind its results`,
     )
   const settings = fixed.map(([field, own]) => {
     const given = data[field] ?? own
@@ -112,6 +118,8 @@ function limitReading(policy: DatasetPolicy, { dataset, data, trainer, rows }: R
   return {
     ...Object.fromEntries(settings),
     ...((columns ?? convert) && { inferableColumns: inferable }),
+    // A guarantee has the person as its groups, and needs no count.
+    ...(person && !rows && { person, ...('labels' in data && { groupBy: person }) }),
     // With a sampling rate, the noise protects even one chosen row, and this failure would reveal it.
     ...('where' in data && { minFilteredRows: rows?.samplingRate ? undefined : policy.require.minCount }),
   }

@@ -8,7 +8,7 @@ import { describeTopics } from '../disclosure/topics.ts'
 import type { ReviewFacts } from './facts.ts'
 import { describePlace } from './files.ts'
 import { type Proposal, growsTrees } from './proposal.ts'
-import { roundEpsilon } from './rules.ts'
+import { getMinCount, getOwnMinCount, isWeak, roundEpsilon } from './rules.ts'
 
 export type Lines = readonly (string | false | undefined)[]
 
@@ -29,7 +29,7 @@ export function describeCampaign(facts: ReviewFacts): string[] {
       : [],
     Settings: growsTrees(proposal) ? describeTreeSettings(proposal) : describeSettings(proposal),
     Sends: [...describeTopics(facts).values()],
-    Privacy: [...describeHistograms(proposal), ...describePrivacy(proposal)],
+    Privacy: [...describeHistograms(proposal), ...describePrivacy(proposal), ...describeMinimum(facts)],
     ...describeConsequences(facts),
   })
 }
@@ -120,6 +120,27 @@ function describeSplit({ plan, retrains, rows, isEvaluator }: Proposal, first: o
   ]
 }
 
+export const MASKED_TREES =
+  'Masks do not hide whose site a rare class or value is from, because the survey is not masked. The bins of round 1 are about as fine as the values, so the center can read such a row.'
+
+/** A floor is easily taken for more than it is. */
+export function describeMinimum({ dataset, proposal }: ReviewFacts): Lines {
+  if (proposal.rows) return []
+  const own = getOwnMinCount(dataset, proposal)
+  const person = dataset.person?.map((name) => JSON.stringify(name)).join(' and ')
+  const counted = person
+    ? `counts people by ${person}. Counts of rows stay exact, and someone with most of the rows still decides a mean.`
+    : 'counts rows, not people, so one person with enough rows can be alone behind a result.'
+  return [
+    own === undefined
+      ? Number.isFinite(getMinCount(proposal)) &&
+        `The center's minimum of ${getMinCount(proposal)} for statistics ${counted}`
+      : `Your minimum of ${own} ${counted}`,
+    getPlanType(proposal.plan).hasMetrics &&
+      "A loss or an accuracy can reveal a class's share, however few have that class.",
+  ]
+}
+
 function describeHistograms(proposal: Proposal): Lines {
   if (!growsTrees(proposal)) return []
   const { maskedSums } = proposal.protection
@@ -133,7 +154,8 @@ function describeHistograms(proposal: Proposal): Lines {
   return [
     start,
     `They are masked in groups of at least ${maskedSums.minMembers}. From their sum, the center can rebuild much of the group's binned rows and labels.`,
-    "Masks hide which rows are the site's only while the group's members stay the same. The center can also fill a group with its own members.",
+    MASKED_TREES,
+    "The other rows stay hidden among the group's only while its members stay the same. The center can also fill a group with its own members.",
   ]
 }
 
@@ -148,6 +170,7 @@ function describePrivacy({
   if (rows)
     return [
       `Rows${rows.groupBy ? ` for each group of ${JSON.stringify(rows.groupBy)}` : ''}, with ${loss}. The site adds the noise, so this also holds against the center.`,
+      isWeak(epsilon) && 'So large an epsilon is no protection that you can rely on.',
       'Whether a round fails has no noise, and a crafted model can make that depend on one sample.',
     ]
   return [

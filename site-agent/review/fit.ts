@@ -6,11 +6,14 @@ import { DatasetFailure, findAbsentColumn } from '#data-readers/dataset-failure.
 import { readDataset } from '#data-readers/dataset.ts'
 import { isFileDataset, listFiles } from '#data-readers/folders/open.ts'
 import { getRowsOptions, getRowsSettings } from '#data-readers/row-protection.ts'
+import type { Division, LabeledSource } from '#data-readers/sample-set.ts'
 import { toSampleSet } from '#data-readers/table-set.ts'
+import { pickRows } from '#data-readers/windows/select.ts'
 import { checkData } from '#edge-agent/preflight/data.ts'
 import { SKIP_REASONS, type SkipReason } from '#federation/wire/reports/skipped.ts'
 import type { TrainingManifest } from '#training/index.ts'
 import { getErrorMessage } from '#util/errors.ts'
+import { countOf } from '#util/text/count.ts'
 import type { FitRequest } from '../state.ts'
 
 const ONLY_NOISE =
@@ -59,23 +62,35 @@ async function describeTable(
   manifest: TrainingManifest | undefined,
   { split, rows, minimum = 1 }: FitRequest,
 ): Promise<string[]> {
-  const data = toSampleSet(await readDataset(settings))
+  const read = await readDataset(settings)
+  const data = toSampleSet(read)
   const division = manifest && split && (await data.divide(manifest, { ...split, ...getRowsOptions(rows) }))
   const { samples, skipped, notes } = data.getReport()
-  const groups = division?.source.protectedGroups
-  const trained = split?.fraction === 1 ? undefined : (division?.countForMinRows ?? division?.training.length)
-  const fits = (trained ?? samples) >= minimum
-  const hasExceptions = notes.length + Object.keys(skipped).length > 0
+  const trains = division !== undefined && split?.fraction !== 1
+  const { people, protectedGroups }: Partial<LabeledSource> = division?.source ?? { people: read.people }
+  const fits = (trains ? countTrained(division) : new Set(people).size || samples) >= minimum
+  const exceptions = describeExceptions(notes.length + Object.keys(skipped).length)
   const verdict = fits
-    ? `It fits${hasExceptions ? ', apart from what follows' : ''}`
-    : `It has too few samples, because the campaign needs ${minimum}${trained === undefined ? '' : ' to train on'}`
+    ? `It fits${exceptions}`
+    : `It has too few ${people ? 'people' : 'samples'}, because the campaign needs ${minimum}${trains ? ' to train on' : ''}`
   return [
-    `${verdict}: ${samples} samples are usable${groups ? `, in ${new Set(groups).size} protected groups` : ''}.`,
+    `${verdict}: ${samples} samples are usable${describeUnits(protectedGroups, people)}.`,
     ...(!fits && rows?.samplingRate ? [ONLY_NOISE] : []),
     ...Object.entries(skipped).map(([reason, count]) => {
       const { unit, meaning } = SKIP_REASONS[reason as SkipReason]
-      return `Skipped ${count} ${unit}${count === 1 ? '' : 's'}: ${meaning}.`
+      return `Skipped ${countOf(count, unit)}: ${meaning}.`
     }),
     ...notes.map((note) => `Note: ${note}`),
   ]
+}
+
+const describeExceptions = (count: number): string => (count > 0 ? ', apart from what follows' : '')
+
+function countTrained({ source: { people }, training, countForMinRows = training.length }: Division): number {
+  return people ? new Set(pickRows(people, people.length, training)).size : countForMinRows
+}
+
+function describeUnits(groups: Uint32Array | undefined, people: Float64Array | undefined): string {
+  if (groups) return `, in ${new Set(groups).size} protected groups`
+  return people ? `, from ${new Set(people).size} people` : ''
 }

@@ -4,10 +4,11 @@ import type { DatasetConfiguration } from '#data-readers/configuration.ts'
 import { createRuleFinder } from '#data-readers/table/column-rules.ts'
 import { toLooseName } from '#data-readers/table/match-columns.ts'
 import { DeclaredMissing } from '#data-readers/table/missing.ts'
+import { areSameColumns } from '#federation/privacy/unit.ts'
 import { type Terms, digestValue } from '#federation/sites/documents.ts'
 import type { DatasetPolicy } from '../policy.ts'
 import { Refusal } from '../refusal.ts'
-import { findUnnamedColumns, listColumnUses } from './columns.ts'
+import { findUnnamedColumns, LABEL_TABLES, listColumnUses } from './columns.ts'
 
 type Settings = DatasetConfiguration
 
@@ -49,11 +50,12 @@ export function checkOwnSettings(
   dataset: string,
   policy: DatasetPolicy,
   center: Settings,
-  group: readonly string[] = [],
+  group: readonly string[] = policy.person ?? [],
 ): void {
   const problem =
     findOtherFormat(policy, center, group) ??
     findOtherName(policy, center, group) ??
+    findUseOfPerson(policy, center) ??
     findOriginalValues(policy, center) ??
     findOtherConversion(policy, center)
   if (problem) throw new Refusal(`the site decides how its data set ${dataset} is read, so ${problem}`)
@@ -109,6 +111,21 @@ function findOtherName(policy: DatasetPolicy, center: Settings, group: readonly 
   return (
     listed && `${listed.setting} must not list ${quote(listed.name)}, which identifies the protected group`
   )
+}
+
+/** As an input, label, weight or time, the column would choose or separate people just as a filter does. */
+function findUseOfPerson({ person }: DatasetPolicy, center: Settings): string | undefined {
+  if (!person) return undefined
+  const use = listColumnUses(center).find(
+    ({ setting, name }) => setting !== 'groupBy' && person.includes(name),
+  )
+  if (use) return `${use.setting} must not list ${quote(use.name)}, which identifies the person`
+  if (!center.labels) return undefined
+  if (!LABEL_TABLES.has(center.labels.type))
+    return 'its labels must come from a table, which says whose file each is'
+  return areSameColumns(center.groupBy ?? person, person)
+    ? undefined
+    : `its files can be grouped only by the person, ${person.map(quote).join(' and ')}`
 }
 
 /** The readers convert only the named inputs and labels of a table. */

@@ -12,6 +12,11 @@ import { type Proposal, growsTrees } from './proposal.ts'
 /** The noise is calibrated numerically, so an epsilon may exceed its target in the last digits. */
 export const EPSILON_TOLERANCE = 1e-9
 
+/** Above this, the noise hides little: at 100, one noised accuracy shows one row's label. */
+export const MAX_PROTECTIVE_EPSILON = 10
+
+export const isWeak = (epsilon = 0): boolean => epsilon > MAX_PROTECTIVE_EPSILON + EPSILON_TOLERANCE
+
 export function findDatasetPolicy(
   policy: SitePolicy,
   name: string,
@@ -41,6 +46,7 @@ export function checkRules(
     ? findMissingForTrees(dataset, proposal)
     : (findMissingUnit(dataset, proposal) ??
       findMissingGuarantee(dataset, proposal) ??
+      findMissingLimit(dataset, proposal) ??
       findMissingGroup(dataset, proposal) ??
       findMissingCount(dataset, proposal))
   if (missing) throw new Refusal(`the site's policy for data set ${proposal.dataset} requires ${missing}`)
@@ -74,15 +80,18 @@ function findMissingForTrees(
 
 /** The epsilon of one unit says nothing about another. */
 function findMissingUnit(
-  { require: { guarantee, maxEpsilon, groupBy }, budget }: DatasetPolicy,
+  { require: { guarantee, maxEpsilon, groupBy }, budget, person }: DatasetPolicy,
   { rows }: Proposal,
 ): string | undefined {
-  if (groupBy) {
-    if (rows ? areSameColumns(rows.groupBy, groupBy) : guarantee === 'Any') return undefined
-    return `privacy.guarantee of type Rows, with rows.groupBy ${JSON.stringify(groupBy)}`
+  const unit = person ?? groupBy
+  if (unit) {
+    // Naming the person asks for no guarantee, but a limit on epsilon is about that person.
+    const needsRows = guarantee !== 'Any' && (groupBy ?? budget ?? maxEpsilon ?? guarantee) !== undefined
+    if (rows ? areSameColumns(rows.groupBy, unit) : !needsRows) return undefined
+    return `privacy.guarantee of type Rows, with rows.groupBy ${JSON.stringify(unit)}${needsRows || guarantee ? '' : ', or no such guarantee'}`
   }
   if (!rows?.groupBy || !(budget ?? maxEpsilon ?? guarantee === 'Rows')) return undefined
-  return "a guarantee for single rows, but the campaign protects groups; the site's owner can name the column of the person in require.groupBy"
+  return "a guarantee for single rows, but the campaign protects groups; the site's owner can name the column of the person in the policy's person"
 }
 
 function findMissingGuarantee(
@@ -93,6 +102,38 @@ function findMissingGuarantee(
   if (epsilon === undefined) return (guarantee ?? maxEpsilon) ? 'privacy.guarantee' : undefined
   if (epsilon <= (maxEpsilon ?? Infinity) + EPSILON_TOLERANCE) return undefined
   return `an epsilon of at most ${maxEpsilon}, but the campaign's noise gives ${roundEpsilon(epsilon)}`
+}
+
+/** Rows replaces the minimum count, because a failure on an exact count would leak. So it must protect by itself. */
+function findMissingLimit(
+  { require: { minCount, maxEpsilon }, budget }: DatasetPolicy,
+  { rows, epsilon = 0, data }: Proposal,
+): string | undefined {
+  if (!rows || minCount === undefined || (maxEpsilon ?? budget)) return undefined
+  const remedy = "; to allow it, the site's owner can set require.maxEpsilon or a budget"
+  if (isWeak(epsilon))
+    return `a minimum count, which Rows replaces only up to epsilon ${MAX_PROTECTIVE_EPSILON}, but the campaign's noise gives ${roundEpsilon(epsilon)}${remedy}`
+  return 'where' in data
+    ? `a minimum count, which Rows does not replace if the data set has where${remedy}`
+    : undefined
+}
+
+/** For the owner: what a policy leaves open, although it seems to guard against it. */
+export function listGaps(policy: DatasetPolicy): string[] {
+  const {
+    require: { guarantee, groupBy, maxEpsilon, minCount },
+    budget,
+    person,
+  } = policy
+  const gaps = [
+    (guarantee ?? groupBy) !== undefined &&
+      !(maxEpsilon ?? budget) &&
+      `its policy requires a guarantee but sets no limit, so the center chooses epsilon and can repeat campaigns until the noise hides nothing; set a budget`,
+    minCount !== undefined &&
+      !(person ?? groupBy) &&
+      'its require.minCount counts rows, not people; if someone can have several rows, name their column in person',
+  ]
+  return gaps.filter((gap) => gap !== false)
 }
 
 function findMissingGroup(

@@ -5,14 +5,22 @@ import { blobFile } from '#federation/wire/blob-files.ts'
 import { getPlanType } from '#federation/campaign-types.ts'
 import { getMasking } from '#federation/privacy/settings.ts'
 import { formatList } from '#util/text/shorten.ts'
+import { getProtectedColumns } from '../policy.ts'
 import type { FitRequest } from '../state.ts'
 import { type Topic, describeTopics } from '../disclosure/topics.ts'
 import { listColumnUses } from './columns.ts'
-import { type Lines, describeConsequences, formatSections, quotePurpose } from './describe.ts'
+import {
+  type Lines,
+  describeConsequences,
+  describeMinimum,
+  formatSections,
+  MASKED_TREES,
+  quotePurpose,
+} from './describe.ts'
 import type { ReviewFacts } from './facts.ts'
 import { describePlace } from './files.ts'
 import { type Proposal, growsTrees } from './proposal.ts'
-import { getOwnMinCount, roundEpsilon } from './rules.ts'
+import { getOwnMinCount, isWeak, roundEpsilon } from './rules.ts'
 
 const MAX_NAMES = 100
 
@@ -42,7 +50,9 @@ export function summarizeCampaign(facts: ReviewFacts): {
       ...describeColumns(facts),
     ],
     Leaves: describeResults(facts),
-    Privacy: proposal.rows ? describeNoise(facts) : describeExposure(proposal),
+    Privacy: proposal.rows
+      ? describeNoise(facts)
+      : [...describeExposure(proposal), ...describeMinimum(facts)],
   })
   return { start, end: formatSections(describeConsequences(facts)), fit: toFitRequest(facts) }
 }
@@ -113,13 +123,15 @@ function describeNoise({ proposal: { rows, epsilon = 0 }, dataset }: ReviewFacts
   const group = rows?.groupBy?.map((name) => JSON.stringify(name)).join(' and ')
   const unit = group ? `all rows with the same ${group} together` : 'each single row'
   return [
-    `Your site adds noise that protects ${unit}, also from the center.`,
+    isWeak(epsilon)
+      ? `Your site adds noise for ${unit}, but too little to rely on: with so large an epsilon, the center may learn about single ${group ? 'people' : 'rows'}.`
+      : `Your site adds noise that protects ${unit}, also from the center.`,
     `The privacy loss is epsilon ${roundEpsilon(epsilon)} at delta ${rows?.delta}. A lower epsilon protects better.`,
     group
       ? `Someone whose rows are at two sites pays twice: the losses of both sites add up.`
       : 'Someone with several rows is protected less.',
     group &&
-      !dataset.require.groupBy &&
+      !getProtectedColumns(dataset) &&
       'The center chose these groups. Check that they are people: someone in several groups is protected less.',
     rows?.samplingRate !== undefined &&
       "The approximate size of your data is not hidden: it shows in the update and in the round's duration.",
@@ -135,5 +147,6 @@ function describeExposure(proposal: Proposal): Lines {
       : 'Your site adds no noise, so a dishonest center could learn about single rows.',
     guarantee && 'The center says that it adds noise before it publishes the model. You have to trust it.',
     (secureAggregation ?? maskedSums) && "Masks help only if the other members are not the center's own.",
+    maskedSums && MASKED_TREES,
   ]
 }

@@ -23,7 +23,8 @@ export async function toProbeJob(
     const dataset = findDatasetPolicy(policy, probe.dataset, ['Preflight'])
     const files = await locateDataset(dataset, probe)
     // Whether the samples fit is an answer about the data, and it has no noise.
-    const isProtected = dataset.budget !== undefined || Object.keys(dataset.require).length > 0
+    const isProtected =
+      (dataset.budget ?? dataset.person) !== undefined || Object.keys(dataset.require).length > 0
     if (isProtected && probe.request.depth === 'Samples')
       return {
         refusal: "the site's policy protects the data set, so preflight may not read its samples",
