@@ -84,7 +84,7 @@ export function createSiteCommand(dependencies: Dependencies): Command {
     .description('print the columns, common values and rounded quantiles of the data sets; nothing is sent')
     .option(
       '--group <column...>',
-      'columns that name the patient of each row, or none; the floor then counts patients (default: a column with such a name)',
+      "columns that name the person of each row, or none; the floor then counts people (default: the policy's person, or else every column that may name one)",
     )
     .option('--dataset <name=path>', 'as for join; repeatable (default: those of the last join)', append)
     .option('--policy <file>', "the site's policy (default: that of the last join)")

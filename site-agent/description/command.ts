@@ -17,6 +17,10 @@ const PREFACE = `# Nothing has been sent. Read this file, delete the columns and
 # many lie on each side of a percentile. Where \`groups\` is set, the floor counts groups. Rarer values may exist even
 # if the shares add up to 1. Without \`groups\`, one person with many rows can make a value look common.
 `
+/** It is the same whether or not something was withheld, because that could reveal that someone has a rare value. */
+const CAUTIOUS = `# Nobody has said who the person is, so the floor also counts the values of every column that repeats. Even common
+# values may therefore be absent, and a \`groupBy\` is only a guess from a name. With --group, the owner can describe more.
+`
 const PLAIN = /^[A-Za-z][\w./-]*$/
 
 export async function describeSite(
@@ -35,17 +39,22 @@ export async function describeSite(
   checkSiteName(site)
   const notes = file === undefined ? ['there is no --policy, so all columns are described'] : []
   const datasets: DatasetDescription[] = []
+  let isCautious = false
   for (const [name, dataset] of policy.datasets)
     try {
       const described = await describeDataset(name, dataset, flags.group)
       datasets.push(described.description)
+      isCautious ||= described.isCautious
       notes.push(...described.notes.map((note) => `data set ${name}: ${note}`))
     } catch (error) {
       notes.push(`data set ${name} is not described: ${getErrorMessage(error)}`)
     }
   if (datasets.length === 0) throw new Error(notes.slice(-policy.datasets.size).map(escapeText).join('\n'))
   return {
-    text: render({ kind: DESCRIPTION_KIND, formatVersion: 1, site, datasets }),
+    text:
+      PREFACE +
+      (isCautious ? CAUTIOUS : '') +
+      render({ kind: DESCRIPTION_KIND, formatVersion: 1, site, datasets }),
     notes: notes.map(escapeText),
   }
 }
@@ -73,5 +82,5 @@ function render(description: SiteDescription): string {
   })
   const text = document.toString({ lineWidth: 0, doubleQuotedAsJSON: true, flowCollectionPadding: false })
   const escape = (char: string): string => `\\U${char.codePointAt(0)?.toString(16).padStart(8, '0')}`
-  return PREFACE + text.replaceAll(/(?!\n)[\p{C}\p{Zl}\p{Zp}]/gu, escape)
+  return text.replaceAll(/(?!\n)[\p{C}\p{Zl}\p{Zp}]/gu, escape)
 }

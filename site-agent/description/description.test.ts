@@ -158,11 +158,84 @@ describe('site describe', () => {
       [`Anna,rare,${cell}`, ...list(50, (row) => `name ${row},flu,${row * row}`)].join('\n'),
       'looks like a row',
     ]),
+    ...[
+      [
+        'a person with several rows',
+        (row: number) => `Anna${'bcdefghijkl'[row >> 2] ?? ''},flu,${row}.5`,
+        'Annab,rare,pending',
+      ],
+      ['a numbered person', (row: number) => `P${row + 1},flu,${row}.5`, 'P0,rare,pending'],
+      ['a word for a missing number', (row: number) => `${row}x${row}x,flu,${row}.5`, 'Anna,rare,unknown'],
+      ['common values', (row: number) => `flu,f,${row}.5`, 'flu,f,pending'],
+      ['only free text', (row: number) => `name ${row},note ${row}`, 'Anna Abel,rare'],
+    ].map(([what, toRow, first]): [string, object, string, string] => [
+      `a first row without numbers, of ${String(what)}`,
+      {},
+      [first, ...list(50, toRow as (row: number) => string)].join('\n'),
+      'looks like a row',
+    ]),
     ['few rows', {}, 'a,b\n1,2', 'fewer than 10 rows'],
     ['a long table', { longForm: { tagColumn: 'a', valueColumn: 'b' } }, VISITS, 'not a long one'],
     ['no such group', { require: { groupBy: ['id'] } }, VISITS, 'lacks a column of the groups'],
   ])('refuses a file with %s', async (_, rules, csv, message) => {
     await expect(run(rules, {}, csv)).rejects.toThrow(message)
+  })
+
+  it('accepts a name that is also a common value of its column', async () => {
+    const rows = list(60, (row) => `${row % 2 ? 'smoker' : 'non-smoker'},${row}.5`)
+    expect((await run({}, {}, ['smoker,kg', ...rows].join('\n'))).columns).toHaveLength(2)
+  })
+
+  it('says what it has withheld because nobody has named the person', async () => {
+    const csv = VISITS.replace('patient', 'pat_ref')
+    const { text, notes } = await run({}, {}, csv)
+    expect(text).not.toContain('hiv')
+    expect(text).toContain('Nobody has said who the person is')
+    expect(notes.join('\n')).toMatch(/--group none.*withheld .*"diagnosis".*"pat_ref"/s)
+    expect((await run({ person: 'pat_ref' }, {}, csv)).text).toBe(
+      (await run({}, { group: ['pat_ref'] }, csv)).text,
+    )
+  })
+
+  it('shows no value of a single person, whatever the columns of IDs are called', async () => {
+    const random = new Random(101)
+    const names = ['user_id', 'pat_id', 'patient', 'id', 'ward', 'ref', 'x7', 'Fall', 'dose']
+    let listed = 0
+    for (let trial = 0; trial < 60; trial++) {
+      const people = 10 + random.below(1 + random.below(80))
+      const kinds = random.toShuffled(['person', ...['stay', 'nurse'].filter(() => random.below(2) === 0)])
+      const rows = Array.from({ length: people }).flatMap((_, id) => {
+        const own = [
+          `Only${id}x`,
+          19_400_101 + 10_007 * id,
+          random.below(5) === 0 ? `Only${id}y` : `common${id % 2}`,
+        ]
+        return list(id === 0 ? 300 : 1 + random.below(1 + random.below(60)), (row) => {
+          const ids = { person: `Only${id}`, stay: `Only${id}-${row >> 2}`, nurse: `n${random.below(25)}` }
+          return [...kinds.map((kind) => ids[kind as 'person']), ...own].join()
+        })
+      })
+      // Without another column that is constant for a person, only the IDs can show who that is.
+      const keep = kinds.length + (trial % 2 ? 3 : 0)
+      const header = [...random.toShuffled(names).slice(0, kinds.length), 'a', 'b', 'c'].join()
+      const lines = [header, ...(trial % 3 ? rows : random.toShuffled(rows))]
+      const csv = lines.map((line) =>
+        line
+          .split(',')
+          .filter((_, at) => at < keep || at === kinds.length + 2)
+          .join(),
+      )
+      const { text } = await run({ require: { minCount: trial % 5 ? 10 : 20 } }, {}, csv.join('\n')).catch(
+        (error: unknown) => {
+          expect(String(error)).toContain('fewer than 20 groups')
+          return { text: '' }
+        },
+      )
+      const births = list(people, (id) => 19_400_101 + 10_007 * id)
+      expect(text).not.toMatch(new RegExp(['Only', ...births].join('|')))
+      listed += Number(text.includes('common'))
+    }
+    expect(listed).toBeGreaterThan(15)
   })
 
   it('finds people whose IDs look like markers of missing values', async () => {

@@ -11,12 +11,15 @@ import { isMissing } from '#data-readers/table/missing.ts'
 import { parseNumber } from '#data-readers/table/parse-cell.ts'
 import { sumBy } from '#util/sum.ts'
 import { toShortestDecimal } from '#util/text/float32.ts'
+import type { Candidates } from './candidates.ts'
 import { type ColumnDescription, MAX_LISTED, MAX_NUMBER, MAX_TEXT_LENGTH, PERCENTS } from './format.ts'
 
 export interface Floor {
   readonly count: number
   /** The group of each row, if the floor counts groups. A row without a group counts for nothing. */
   readonly groups?: readonly (string | undefined)[] | undefined
+  /** Set if nobody has said which column names the person. */
+  readonly candidates?: Candidates | undefined
 }
 
 type Summary = Omit<ColumnDescription, 'name'>
@@ -111,9 +114,10 @@ function readAsWritten(normal: string): number {
 
 const countRows = (values: readonly Value[]): number => sumBy(values, ({ rows }) => rows.length)
 
-function reaches(values: readonly Value[], { count, groups }: Floor): boolean {
+function reaches(values: readonly Value[], { count, groups, candidates }: Floor): boolean {
   const found = new Set<string | number | undefined>()
-  return values.some(({ rows }) => rows.some((row) => found.add(groups ? groups[row] : row).size >= count))
+  const isEnough = (row: number): boolean => found.add(groups ? groups[row] : row).size >= count
+  return values.some(({ rows }) => rows.some(isEnough)) && (candidates?.areCommon(values) ?? true)
 }
 
 function countsRows(all: readonly Value[]): boolean {
