@@ -7,8 +7,10 @@ import { join, resolve } from 'node:path'
 import * as z from 'zod'
 import { MAX_MODEL_BYTES } from '#training/onnx/max-model-bytes.ts'
 import { readBounded, readFileBounded } from '#util/files/bounded.ts'
+import { sanitize } from '#insights/sanitize.ts'
 import { DEFAULT_DRY_RUN_SECONDS, type FlowerFlags } from '../flags.ts'
 import { type Entry, writeFolder } from '../write-folder.ts'
+import { type AppFiles, describeIgnored } from './app-files.ts'
 import { APP_DIR, RECORDING_FILE, WEIGHTS_FILE } from './files.ts'
 
 /** A number that is not finite arrives as null. */
@@ -18,6 +20,8 @@ export const DryRunReport = z.object({
   clientApp: z.string(),
   python: z.string(),
   requirements: z.array(z.string()),
+  /** The real paths of the imported modules that are neither installed nor in the app's copy. */
+  outsideModules: z.array(z.string()),
   /** Flower's classes from which the strategy derives, the nearest first. */
   strategies: z.array(z.string()),
   /** The strategy's numeric attributes. */
@@ -55,6 +59,7 @@ const Problem = z.object({
 type Problem = z.infer<typeof Problem>
 
 export interface DryRunRequest {
+  readonly app: AppFiles
   /** The app and the Python package, as the folder will have them. */
   readonly code: readonly Entry[]
   readonly flags: FlowerFlags
@@ -83,6 +88,20 @@ const REMEDIES: Readonly<Record<Exclude<Problem['problem'], 'Refused' | 'Unusabl
 export const refuse = (reason: string): Error =>
   new Error(`nothing was written, because the ServerApp ${reason}`)
 
+/** Adds what the dry run lacked, because the app's own error rarely shows it. */
+export const explainFailure = ({ app }: DryRunRequest, message: string): string =>
+  [message, ...describeIgnored(app).map(sanitize)].join('. Note that ')
+
+/** After `pip install -e`, Python finds a module in the app's own directory although the image will lack it. */
+function checkModules(request: DryRunRequest, { outsideModules }: DryRunReport): void {
+  const { root, ignored } = request.app
+  const missing = outsideModules.find((file) =>
+    ignored.some((path) => `${file}/`.startsWith(join(root, path, '/'))),
+  )
+  if (missing !== undefined)
+    throw new Error(explainFailure(request, `the app imports ${missing}, which the image would not have`))
+}
+
 /** A key that the app misses is tried as a metric of the nodes. Returns the metrics with which the run succeeded. */
 export async function runDry(request: DryRunRequest): Promise<DryRun & Pick<DryRunRequest, 'metrics'>> {
   const { metrics, flags } = request
@@ -95,8 +114,12 @@ export async function runDry(request: DryRunRequest): Promise<DryRun & Pick<DryR
     if (problem === 'MissingKey' && key && !metrics.includes(key) && mayGuess)
       return await runDry({ ...request, metrics: [...metrics, key] })
     if (problem === 'Refused') throw refuse(message)
-    if (problem === 'Unusable') throw new Error(`--flower ${flags.flower}: ${message}`)
-    throw await withLog(scratch, `the app failed in its dry run (${message}). ${REMEDIES[problem]}`)
+    if (problem === 'Unusable')
+      throw new Error(explainFailure(request, `--flower ${flags.flower}: ${message}`))
+    throw await withLog(
+      scratch,
+      explainFailure(request, `the app failed in its dry run (${message}). ${REMEDIES[problem]}`),
+    )
   } finally {
     rmSync(scratch, { recursive: true, force: true })
   }
@@ -126,6 +149,7 @@ async function record(scratch: string, request: DryRunRequest): Promise<DryRun |
   const text = await readFileBounded(join(scratch, 'report.json'), MAX_OUTPUT_BYTES)
   const report = z.union([Problem, DryRunReport]).parse(JSON.parse(text.toString()))
   if ('problem' in report) return report
+  checkModules(request, report)
   const read = async (path: string) => ({
     path,
     content: await readBounded(join(scratch, path), MAX_MODEL_BYTES),

@@ -1,11 +1,12 @@
 // The files of a Flower campaign's folder other than its manifests: the code, links to the data, and the image.
-import { existsSync, globSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
+import { globSync, readFileSync, realpathSync } from 'node:fs'
 import { extname, join, resolve } from 'node:path'
 import { sumBy } from '#util/sum.ts'
 import { formatList } from '#util/text/shorten.ts'
 import { getExampleDir } from '../../../examples/prepared.ts'
 import type { Source } from '../sources.ts'
 import type { Entry } from '../write-folder.ts'
+import type { AppFiles } from './app-files.ts'
 
 export const APP_DIR = 'app'
 export const RECORDING_FILE = 'flower-server.json'
@@ -14,28 +15,12 @@ const PACKAGE = 'tributary_fl'
 /** The app goes into an image. Anything larger has data or results in its directory. */
 const MAX_APP_MIB = 256
 
-/**
- * Copies the app without hidden files, virtual environments and the paths in `omitted`. The folder also gets its own
- * adapter, so that it always fits the recording, and needs no installation.
- */
-export function readCode(app: string, omitted: readonly string[]): Entry[] {
-  if (!existsSync(join(app, 'pyproject.toml')))
-    throw new Error(`--flower ${app} has no pyproject.toml; name the directory that \`flwr run\` takes`)
-  const skipped = new Set(omitted.map((path) => resolve(path)))
-  const list = (dir: string): { path: string; size: number }[] =>
-    readdirSync(join(app, dir)).flatMap((name) => {
-      const path = join(dir, name)
-      const full = resolve(app, path)
-      if (name.startsWith('.') || name === '__pycache__' || skipped.has(full)) return []
-      const found = statSync(full, { throwIfNoEntry: false })
-      if (found?.isDirectory()) return existsSync(join(full, 'pyvenv.cfg')) ? [] : list(path)
-      return found?.isFile() ? [{ path, size: found.size }] : []
-    })
-  const files = list('')
+/** The folder gets its own adapter besides the app, so that it always fits the recording, and needs no installation. */
+export function readCode(app: string, files: AppFiles['copied']): Entry[] {
   if (sumBy(files, ({ size }) => size) > MAX_APP_MIB * 2 ** 20) {
     const largest = files.toSorted((a, b) => b.size - a.size).map(({ path }) => path)
     throw new Error(
-      `--flower ${app} has more than ${MAX_APP_MIB} MiB, the most in ${formatList(largest, 3)}; move data and results out of it`,
+      `--flower ${app} has more than ${MAX_APP_MIB} MiB, the most in ${formatList(largest, 3)}; list data and results in .gitignore`,
     )
   }
   // Beside the tests' bundles, the directory of the examples is a link.

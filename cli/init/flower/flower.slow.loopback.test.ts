@@ -1,5 +1,5 @@
 // Follows the steps of a user, with the app in testdata/app.
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest'
@@ -15,8 +15,8 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(dir, { recursive: true }))
 
-async function tributary(line: string) {
-  const env = { PATH: `${dirname(await ensureClientsPython())}:/usr/bin:/bin`, TMPDIR: dir }
+async function tributary(line: string, variables: Record<string, string> = {}) {
+  const env = { PATH: `${dirname(await ensureClientsPython())}:/usr/bin:/bin`, TMPDIR: dir, ...variables }
   const words = line.split(' ').map((word) => (word === 'APP' ? APP : word))
   const run = new ProcessGroup([CLI_PROGRAM, ...words], dir, env)
   onTestFinished(() => run.killAll())
@@ -41,6 +41,20 @@ it("runs an app with its server's schedule and central evaluation", async () => 
   const weights = readFileSync(join(dir, 'out/job.safetensors'))
   expect(weights.readFloatLE(weights.length - 4)).toBe(13)
   expect(run.text).toContain('round 3 has loss 7 ')
+})
+
+it('rejects an app that imports an ignored module, even if Python finds the original', async () => {
+  cpSync(APP, join(dir, 'app'), { recursive: true })
+  appendFileSync(join(dir, 'app/drift.py'), 'import generated\n')
+  writeFileSync(join(dir, 'app/generated.py'), '')
+  writeFileSync(join(dir, 'app/.gitignore'), 'gen*\n')
+  const line = 'init job --flower app --allow-trainer --metric loss'
+  const installed = { PYTHONPATH: join(dir, 'app') }
+  const remedy = expect.stringContaining('lists: generated.py. If the app needs one of these, add') as string
+  expect(await tributary(line)).toEqual({ status: 1, text: remedy })
+  expect(await tributary(line, installed)).toEqual({ status: 1, text: remedy })
+  appendFileSync(join(dir, 'app/.gitignore'), '!generated.py\n')
+  expect(await tributary(line, installed)).toMatchObject({ status: 0 })
 })
 
 it.each([

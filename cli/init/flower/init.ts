@@ -11,8 +11,9 @@ import type { FlowerFlags } from '../flags.ts'
 import { EDGE_NODES, render, renderKustomization } from '../render.ts'
 import { findSource, nameSources, toName } from '../sources.ts'
 import { checkEmpty, type Entry, writeFolder } from '../write-folder.ts'
+import { describeCopied, describeIgnored, listAppFiles } from './app-files.ts'
 import { compareConfigs, describeConfigs } from './configs.ts'
-import { type DryRunRequest, runDry } from './dry-run.ts'
+import { type DryRunRequest, explainFailure, runDry } from './dry-run.ts'
 import { APP_DIR, describeImage, linkData, type LinkedData, readCode, WEIGHTS_FILE } from './files.ts'
 import { type FlowerProposal, getEvaluatorProfile, propose } from './propose.ts'
 import { findStrategy } from './strategy.ts'
@@ -25,7 +26,8 @@ export async function initFlower(folder: string, flags: FlowerFlags): Promise<st
   const { flower, data = [], test, metric = [] } = flags
   const name = toName(basename(resolve(folder)), 'campaign')
   const tests = test === undefined ? [] : [test]
-  const code = readCode(flower, [folder, ...data, ...tests])
+  const app = listAppFiles(flower, [folder, ...data, ...tests])
+  const code = readCode(flower, app.copied)
   const nodes = nameSources(await Promise.all(data.map(findSource)))
   const training = linkData(name, new Map([...nodes].map(([node, source]) => [join('data', node), source])))
   const testSources = await Promise.all(tests.map(async (path) => ['test', await findSource(path)] as const))
@@ -34,7 +36,13 @@ export async function initFlower(folder: string, flags: FlowerFlags): Promise<st
     throw new Error(
       `--flower would run the code in ${flower}, with your permissions and environment. If you trust it, pass --allow-trainer`,
     )
-  const { report, files, found, warnings } = await study({ code, flags, nodes: nodes.size, metrics: metric })
+  const { report, files, found, warnings } = await study({
+    app,
+    code,
+    flags,
+    nodes: nodes.size,
+    metrics: metric,
+  })
   const isCentral = report.centralMetrics.length > 0
   if (test !== undefined && !isCentral)
     throw new Error(`--test ${test}: the ServerApp has no evaluate_fn that returns metrics; remove --test`)
@@ -57,8 +65,8 @@ export async function initFlower(folder: string, flags: FlowerFlags): Promise<st
     ...(nodes.size === 0 ? [] : [`  nodes    ${formatList([...nodes.keys()], 8)}`]),
     `  config   ${describeConfigs(report)}`,
     `  metrics  ${formatList(proposal.metrics, 8)}`,
-    ...[...proposal.notes, ...describeFixed(metric)].map((text) => `note: ${text}`),
-    ...[...warnings, ...proposal.warnings].map((text) => `warning: ${text}`),
+    ...[...proposal.notes, ...describeFixed(metric), ...describeIgnored(app)].map((text) => `note: ${text}`),
+    ...[...describeCopied(app), ...warnings, ...proposal.warnings].map((text) => `warning: ${text}`),
     ...blockers.map(({ message }) => `warning: cannot train yet: ${message}`),
     ...listSteps(folder, flags, isCentral),
   ].map(sanitize)
@@ -71,7 +79,10 @@ async function study(request: DryRunRequest) {
   await findStrategy([report])
   if (report.centralFailure !== null && request.flags.metric === undefined)
     throw new Error(
-      `The ServerApp's central evaluation failed (${report.centralFailure}), so what does it name its metrics? Pass --metric NAME..., or let it load the path in TRIBUTARY_DATA and pass --test`,
+      explainFailure(
+        request,
+        `The ServerApp's central evaluation failed (${report.centralFailure}), so what does it name its metrics? Pass --metric NAME..., or let it load the path in TRIBUTARY_DATA and pass --test`,
+      ),
     )
   const { report: contrary } = await runDry({ ...request, metrics, isContrary: true })
   const repeat = async () => (await runDry({ ...request, metrics })).report

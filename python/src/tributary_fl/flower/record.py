@@ -6,6 +6,7 @@ It writes report.json to --out. Unless that has a `problem`, it also writes the 
 from __future__ import annotations
 
 import argparse
+import inspect
 import json
 import numbers
 import os
@@ -107,11 +108,20 @@ def record(options: argparse.Namespace) -> dict[str, Any]:
         "clientApp": components["clientapp"],
         "python": "{}.{}".format(*sys.version_info),
         "requirements": [f"flwr=={metadata.version('flwr')}", "safetensors>=0.4", *others],
+        "outsideModules": _list_outside_modules(options.out),
         "configs": [
             {f"{kind} {key}": encode(value) for kind, config in one.items() for key, value in (config or {}).items()}
             for one in configs
         ],
     }
+
+
+def _list_outside_modules(scratch: Path) -> list[str]:
+    known = tuple(f"{os.path.realpath(path)}/" for path in (scratch, sys.prefix, sys.base_prefix))
+    # An ordinary lookup would make a lazy module import its contents.
+    files = [inspect.getattr_static(module, "__file__", None) for module in list(sys.modules.values())]
+    paths = [os.path.realpath(file) for file in files if isinstance(file, str)]
+    return [path for path in paths if not path.startswith(known) and "/site-packages/" not in path]
 
 
 def _use_data(path: str | None) -> dict[str, Any]:

@@ -1,0 +1,86 @@
+// Chooses the files of a Flower app that go into the image of every node, and names those that may hold data.
+import { existsSync, lstatSync, readdirSync, realpathSync, statSync } from 'node:fs'
+import { basename, join, resolve } from 'node:path'
+import { countOf } from '#util/text/count.ts'
+import { formatList } from '#util/text/shorten.ts'
+import { type Gitignore, matchEntries, readGitignore, readOuterGitignores } from './gitignore.ts'
+
+/** The paths are relative to `root`, which is the real path of the app's directory. */
+export interface AppFiles {
+  readonly root: string
+  readonly copied: readonly { readonly path: string; readonly size: number }[]
+  /** What .gitignore lists. The path of a directory ends with a slash. */
+  readonly ignored: readonly string[]
+  /** The symbolic links whose targets are copied. */
+  readonly links: readonly string[]
+}
+
+const PROJECT_FILE = 'pyproject.toml'
+/** JSON, text files and notebooks are missing on purpose, because they often hold data. */
+const CODE_OR_SETTINGS =
+  /\.(pyi?|sh|toml|ya?ml|cfg|ini)$|^(README|LICENSE)(\.(md|rst|txt))?$|^requirements.*\.txt$/
+/** A longer list would hide the other notes. */
+const MAX_NAMED = 20
+
+/** Skips hidden files, virtual environments and the paths in `omitted`, without reporting them. */
+export function listAppFiles(app: string, omitted: readonly string[]): AppFiles {
+  if (!existsSync(join(app, PROJECT_FILE)))
+    throw new Error(`--flower ${app} has no ${PROJECT_FILE}; name the directory that \`flwr run\` takes`)
+  const root = realpathSync(app)
+  const skipped = new Set(omitted.map((path) => resolve(path)))
+  const ignored: string[] = []
+  const links: string[] = []
+  const list = (dir: string, outer: readonly Gitignore[]): AppFiles['copied'] => {
+    const gitignores = [...readGitignore(join(root, dir)), ...outer]
+    const isListed = matchEntries(join(root, dir), gitignores)
+    return readdirSync(join(root, dir)).flatMap((name) => {
+      const path = join(dir, name)
+      const full = join(root, path)
+      const found = skipped.has(resolve(app, path)) ? undefined : statAppEntry(full)
+      if (!found) return []
+      if (path !== PROJECT_FILE && isListed(name, found.isDirectory())) {
+        ignored.push(found.isDirectory() ? `${path}/` : path)
+        return []
+      }
+      if (lstatSync(full).isSymbolicLink()) links.push(path)
+      return found.isDirectory() ? list(path, gitignores) : [{ path, size: found.size }]
+    })
+  }
+  // A file that lists the whole app, such as `*` in a repository of dotfiles, says nothing about the app's parts.
+  const outer = readOuterGitignores(root).filter((file) => !matchEntries(root, [file])(PROJECT_FILE, false))
+  return { root, copied: list('', outer), ignored, links }
+}
+
+function statAppEntry(path: string) {
+  if (basename(path).startsWith('.') || basename(path) === '__pycache__') return undefined
+  const found = statSync(path, { throwIfNoEntry: false })
+  const isWanted = found?.isDirectory() ? !existsSync(join(path, 'pyvenv.cfg')) : found?.isFile()
+  return isWanted ? found : undefined
+}
+
+/** The text serves as a note, and as a remedy after a failed dry run. */
+export const describeIgnored = ({ ignored }: AppFiles): string[] =>
+  ignored.length === 0
+    ? []
+    : [
+        `the app's copy lacks what .gitignore lists: ${formatList(ignored, MAX_NAMED)}. If the app needs one of these, add the line !NAME to the .gitignore in the same directory, and run init again`,
+      ]
+
+/** The largest files come first, because they are the most likely to be data. */
+export function describeCopied({ root, copied, links }: AppFiles): string[] {
+  const others = copied
+    .filter(({ path }) => !CODE_OR_SETTINGS.test(basename(path)))
+    .toSorted((a, b) => b.size - a.size)
+    .map(({ path }) => path)
+  const targets = links.map((path) => `${path} -> ${realpathSync(join(root, path))}`)
+  const warn = (what: string, names: string[]): string[] =>
+    names.length === 0
+      ? []
+      : [
+          `the image for all nodes gets ${what}: ${formatList(names, MAX_NAMED)}. List private files in .gitignore, and run init again`,
+        ]
+  return [
+    ...warn(`${countOf(others.length, 'file')} besides code and settings`, others),
+    ...warn(`the contents of ${countOf(links.length, 'symbolic link')}`, targets),
+  ]
+}
