@@ -1,5 +1,5 @@
 // Runs a ServerApp against the stand-in of tributary_fl.flower.record. Each run has its own process and its own
-// temporary copy of the app, so what the app writes or remembers affects neither the user's files nor the next run.
+// temporary copy of the app and home directory. Only what the app writes to caches or absolute paths outlasts a run.
 import { spawnSync } from 'node:child_process'
 import { closeSync, existsSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -82,7 +82,7 @@ const REMEDIES: Readonly<Record<Exclude<Problem['problem'], 'Refused' | 'Unusabl
   MissingModule: "Activate a Python environment with the app's packages",
   NoData: 'Pass --test or --data, which set this variable',
   Failed:
-    'If it needs its test set, pass --test, and load the path in TRIBUTARY_DATA. If it expects a certain value from the nodes, pass --metric NAME=VALUE',
+    'If it needs its test set, pass --test, and load the path in TRIBUTARY_DATA. If it expects a certain value from the nodes, pass --metric NAME=VALUE. If it needs a file under ~, use the absolute path, because the dry run has a temporary home directory',
 }
 
 export const refuse = (reason: string): Error =>

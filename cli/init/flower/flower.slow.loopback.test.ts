@@ -58,7 +58,7 @@ it('rejects an app that imports an ignored module, even if Python finds the orig
 })
 
 it.each([
-  ['--flower APP', 'If you trust it, pass --allow-trainer'],
+  ['--flower APP', 'files at absolute paths, such as a saved model. If you trust it, pass --allow-trainer'],
   ['--flower APP --allow-trainer', 'so what does it name its metrics? Pass --metric'],
   ['--flower . --allow-trainer', '--flower . has no pyproject.toml'],
   ['--flower APP --label y', '--label does not apply to --flower'],

@@ -34,7 +34,7 @@ export async function initFlower(folder: string, flags: FlowerFlags): Promise<st
   const testing = linkData(getEvaluatorProfile(name), new Map(testSources))
   if (!flags.allowTrainer)
     throw new Error(
-      `--flower would run the code in ${flower}, with your permissions and environment. If you trust it, pass --allow-trainer`,
+      `--flower would run the code in ${flower}, with your permissions and environment. It gets a temporary copy and a temporary home directory, but can still overwrite files at absolute paths, such as a saved model. If you trust it, pass --allow-trainer`,
     )
   const { report, files, found, warnings } = await study({
     app,

@@ -165,7 +165,7 @@ function listNotes({ evaluatedRounds, centralMetrics, integerTensors }: DryRunRe
           `integer tensors keep their initial values, whereas Flower merges them: ${formatList(integerTensors, 3)}`,
         ]
       : []),
-    `whatever else the ServerApp does, such as checkpoints, summaries of metrics or tests of single updates, does not run. The campaign averages metrics by samples, and publishes the last round; for the best one, set ${best}`,
+    `whatever else the ServerApp does after a round, such as checkpoints, summaries of metrics or tests of single updates, ran in the dry runs with made-up weights. The campaign skips it${isCentral ? ', unless it is in evaluate_fn' : ''}. It averages metrics by samples, and publishes the last round; for the best one, set ${best}`,
   ]
 }
 

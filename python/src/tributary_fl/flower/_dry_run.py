@@ -18,6 +18,7 @@ import numpy as np
 from flwr.app import ConfigRecord, Message, MetricRecord, RecordDict
 from flwr.common import EvaluateRes, FitRes, ndarrays_to_parameters
 
+from ._home import to_original
 from ._messages import compat
 from ._recording import encode
 from ._server import OK, Arrays, Evaluate, StandIn, to_arrays, to_record
@@ -141,9 +142,11 @@ class DryRun(StandIn):
         return self._reply(kind, message.metadata.dst_node_id, None if is_legacy else arrays_key)
 
     def _to_portable(self, value: Any) -> Any:
-        """The app's temporary copy will be gone, and a node runs in the directory of its own copy."""
-        is_inside = isinstance(value, str) and f"{value}/".startswith(f"{self._directory}/")
-        return f".{value.removeprefix(self._directory)}" if is_inside else value
+        """The app's temporary copy and home will be gone, and a node runs in the directory of its own copy."""
+        if not isinstance(value, str):
+            return value
+        is_inside = f"{value}/".startswith(f"{self._directory}/")
+        return f".{value.removeprefix(self._directory)}" if is_inside else to_original(value)
 
     def _keep_keys(self, keys: dict[str, str]) -> None:
         for flag, value in keys.items():

@@ -21,6 +21,7 @@ from .._files import save
 from .._frameworks import prepare_framework
 from .._report import to_json
 from .._workdir import enter_app_directory
+from ._home import enter_temporary_home
 
 if TYPE_CHECKING:
     from ._dry_run import DryRun
@@ -180,6 +181,7 @@ def main() -> None:
     options = parse_arguments()
     # Made-up metrics must not reach the user's experiment tracker.
     os.environ["WANDB_MODE"] = "disabled"
+    enter_temporary_home(options.out / "home")
     try:
         report = record(options)
     except (Exception, SystemExit) as error:

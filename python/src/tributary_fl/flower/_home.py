@@ -1,0 +1,60 @@
+"""Gives a dry run a temporary home directory, so that made-up weights do not replace results in the user's own.
+
+It changes after Python has started, so shims such as pyenv's and the user's site-packages are found as usual.
+"""
+
+from __future__ import annotations
+
+import os
+import shutil
+import site
+import sys
+from glob import escape, iglob
+from itertools import chain, islice
+from pathlib import Path
+from typing import Any
+
+# Downloads stay shared. Hugging Face, PyTorch and most others use .cache.
+CACHES = (".cache", ".keras", ".torch", ".flwr", "tensorflow_datasets", "scikit_learn_data", "nltk_data")
+# The limits keep the start quick in a large home directory.
+MAX_DEPTH, MAX_DIRECTORIES = 3, 2000
+# The user's own home directory by the temporary one.
+_originals: dict[str, str] = {}
+
+
+def enter_temporary_home(home: Path) -> None:
+    original = Path.home()
+    home.mkdir()
+    _originals[str(home)] = str(original)
+    for name in CACHES:
+        if os.path.isdir(original / name):
+            (home / name).symlink_to(original / name)
+    # Native code, such as torch.save, may write into a directory that the app does not create.
+    levels = (iglob(f"{escape(str(original))}/{'*/' * depth}") for depth in range(1, MAX_DEPTH + 1))
+    for directory in list(islice(chain.from_iterable(levels), MAX_DIRECTORIES)):
+        (home / Path(directory).relative_to(original)).mkdir(exist_ok=True)
+    os.environ.setdefault("XDG_CACHE_HOME", str(original / ".cache"))
+    # A Python that the app starts needs the user's packages too.
+    os.environ.update(HOME=str(home), PYTHONUSERBASE=site.getuserbase())
+    for name in ("XDG_DATA_HOME", "XDG_STATE_HOME"):
+        os.environ.pop(name, None)
+    sys.addaudithook(_copy_on_open)
+
+
+def to_original(path: str) -> str:
+    """Returns what a path in the temporary home directory stands for. Any other string stays as it is."""
+    homes = [home for home in _originals if f"{path}/".startswith(f"{home}/")]
+    return _originals[homes[0]] + path.removeprefix(homes[0]) if homes else path
+
+
+def _copy_on_open(event: str, arguments: tuple[Any, ...]) -> None:
+    """Supplies the user's directory when Python code opens a file in it, and a copy of the file for reading."""
+    if event != "open" or isinstance(arguments[0], int):
+        return
+    path = os.fsdecode(arguments[0])
+    original = to_original(path)
+    if original == path or os.path.lexists(path) or not os.path.isdir(os.path.dirname(original)):
+        return
+    os.makedirs(os.path.dirname(path), exist_ok=True)
+    if os.path.isfile(original) and not arguments[2] & (os.O_TRUNC | os.O_EXCL):
+        shutil.copyfile(original, path)
