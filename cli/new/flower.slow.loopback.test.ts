@@ -39,7 +39,7 @@ it('trains the Flower example to a useful accuracy', async () => {
   expect(await run.ended, run.errors + run.output).toBe(0)
   expect(run.output).toMatch(/\n {2}accuracy +0\.[89]/)
   expect(run.output).toContain('training in round 5: epsilon 7.25')
-  expect(run.output.match(/(?<=\n {2}warning: )\w+/g)).toEqual(['SamePartition'])
+  expect(run.output.match(/(?<=\n {2}warning: )\w+/g)).toEqual(['KeyNotSent'])
   expect(run.output).toContain('asked for keys that were not sent ("server_round")')
   const { stdout } = await promisify(execFile)(python, ['evaluate.py', 'out/flower.safetensors'], {
     cwd: folder,

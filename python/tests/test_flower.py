@@ -5,6 +5,7 @@ import json
 import os
 import pickle
 import pickletools
+import subprocess
 import sys
 import types
 import weakref
@@ -24,6 +25,7 @@ from flwr.clientapp import ClientApp
 from flwr.clientapp.mod import LocalDpMod, arrays_size_mod, fixedclipping_mod
 
 from tributary_fl.flower.__main__ import main
+from tributary_fl.flower._partition import MAX_WATCHES, observed
 
 Capture: TypeAlias = pytest.CaptureFixture[str]
 Run = Callable[..., None]
@@ -41,6 +43,7 @@ model.wide = false
 @pytest.fixture
 def run(tributary: Tributary, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Run:
     (tmp_path / "pyproject.toml").write_text(PYPROJECT)
+    observed.clear()
 
     def run_app(app: Any, *options: str, reference: str = "client:app") -> None:
         module = types.SimpleNamespace(app=app, __file__=str(tmp_path / "package" / "client.py"))
@@ -132,6 +135,57 @@ def test_hides_the_partition_and_warns_an_app_that_reads_it(
 ) -> None:
     assert read_node_config(tributary, run, read) == [expected]
     assert tributary.warnings == [["SamePartition"] if warned else []] * 2
+
+
+@pytest.mark.parametrize(
+    ("file", "load", "warned"),
+    [
+        ("data", lambda data: data.read_text(), False),
+        ("data", lambda data: subprocess.run(["cat", data], check=True), False),
+        ("data/train/a.csv", lambda data: (data / "train/a.csv").read_text(), False),
+        ("data/a.csv", os.listdir, False),
+        ("data", lambda data: print(data, data.exists()), True),
+        ("data", lambda data: Path("pyproject.toml").read_text(), True),
+        ("data/train/a.csv", lambda data: None, True),
+    ],
+)
+def test_warns_of_the_partition_only_if_the_app_does_not_open_its_data(
+    tributary: Tributary, run: Run, tmp_path: Path, file: str, load: Any, warned: bool
+) -> None:
+    (tmp_path / file).parent.mkdir(parents=True, exist_ok=True)
+    (tmp_path / file).write_text("1")
+    assert read_node_config(tributary, run, lambda config: (config["partition-id"], load(Path(config["data-path"]))))
+    assert tributary.warnings == [["SamePartition"] if warned else []] * 2
+
+
+def test_accepts_data_that_the_app_opens_only_in_its_first_training(
+    tributary: Tributary, run: Run, tmp_path: Path
+) -> None:
+    (tmp_path / "data").mkdir()
+    for index in range(2 * MAX_WATCHES):
+        (tmp_path / "data" / str(index)).touch()
+    unread = [tmp_path / "data" / "300"]
+
+    def train(message: Message, context: Context) -> Message:
+        if unread:
+            unread.pop().read_text()
+        return echo(message, context)
+
+    app = make_app(train)
+    app.evaluate()(lambda message, context: reply(message) if context.node_config["num-partitions"] else None)
+    tributary.offer("evaluate", "train", "train")
+    run(app)
+    assert [result["samples"] for result in tributary.results] == [4] * 3
+    assert tributary.warnings == [[]] * 3
+
+
+def test_accepts_data_that_the_app_opens_on_import(tributary: Tributary, run: Run, tmp_path: Path) -> None:
+    (tmp_path / "data").touch()
+    (tmp_path / "eager.py").write_text("from client import app\nopen('data').close()")
+    tributary.offer("train")
+    app = make_app(lambda message, context: context.node_config["num-partitions"] and echo(message, context))
+    run(app, reference="eager:app")
+    assert tributary.results == [DONE] and tributary.warnings == [[]]
 
 
 def test_lets_an_app_fall_back_from_the_node_config_to_the_run_config(tributary: Tributary, run: Run) -> None:

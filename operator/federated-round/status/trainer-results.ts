@@ -4,7 +4,7 @@ import type { RoundState } from '#federation/wire/generated/tributary.ts'
 
 const WARNINGS: Record<TrainerWarning, string> = {
   SamePartition:
-    'the Flower app read partition-id or num-partitions, and every node gets partition 0 of 1, so all may train on the same data: load the data from node_config["data-path"], or, unless the app tests for these keys, set both with --node-config',
+    'the Flower app read partition-id or num-partitions, which is partition 0 of 1 on every node, and was not seen to open its node\'s data, so all may train on the same data: load the data from TRIBUTARY_DATA or node_config["data-path"], or, unless the app tests for these keys, set both with --node-config',
   MissedFirstRound:
     "the NVFlare script started after round 0, so it trained without whatever it sets up in that round, such as differential privacy: do the setup in the script's first training, whichever round that is",
   KeyNotSent:

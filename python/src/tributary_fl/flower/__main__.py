@@ -34,6 +34,7 @@ def main() -> None:
     from ._app import load_app
     from ._config import read_defaults
     from ._node import Node
+    from ._partition import watch_data
     from ._recording import Recording
 
     recording = options.recording and Recording(options.recording)
@@ -41,7 +42,9 @@ def main() -> None:
         options.pyproject = options.pyproject and options.pyproject.absolute()
         enter_app_directory(options.app_dir)
     enter_writable_directory()
-    app, module_file = load_app(options.app)
+    # Some apps load their data on import.
+    with watch_data():
+        app, module_file = load_app(options.app)
     node = Node(app, read_defaults(options.pyproject, module_file), options, recording)
     for task in pending:
         with task:

@@ -19,6 +19,7 @@ from ._config import make_configs
 from ._content import watch_content
 from ._messages import STEPS_KEY, make_content, make_legacy_content, read_legacy_reply, read_reply
 from ._node_config import make_node_config
+from ._partition import check_partition, watch_data
 from ._recording import Recording
 
 if TYPE_CHECKING:
@@ -71,7 +72,10 @@ class Node:
         state = self._evaluated[1] if self._evaluated and self._evaluated[0] == stored else stored
         context = _make_context(task, run_config, node_config, state)
         count = context.state.pop(SHORTENED, {}).get("arrays")
-        content = self._call(task, config, context, count)
+        with watch_data():
+            content = self._call(task, config, context, count)
+        if task.kind == "train":
+            check_partition()
         reply = read_legacy_reply(task, content) if self._is_legacy else read_reply(task, content, self._options)
         if reply is None:
             return _skip_evaluation(task)

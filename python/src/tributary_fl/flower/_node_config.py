@@ -8,9 +8,9 @@ from typing import Any
 
 from flwr.common.config import parse_config_args
 
-from .._process import warn
 from .._task import Task
 from .._unsent import WatchedDict
+from ._partition import observed
 
 PARTITION = {"partition-id": 0, "num-partitions": 1}
 
@@ -29,7 +29,7 @@ class NodeConfig(WatchedDict):
         if key not in PARTITION:
             self._report(key)
             raise KeyError(f"node_config has no {key!r}, only {list(self)}: {self.remedy}")
-        warn("SamePartition", f"the app reads {key}, but every node gets partition 0 of 1: see --node-config")
+        observed.add("read partition")
         return PARTITION[key]
 
     def get(self, key: str, default: Any = None) -> Any:

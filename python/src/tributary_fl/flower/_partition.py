@@ -1,0 +1,52 @@
+"""Warns of an app that trains on the default partition instead of its node's data.
+
+Reading `partition-id` proves nothing, because most apps still pass it to a loader that no longer uses it. So the
+warning also requires that the data stays unopened. Linux's inotify reports that for native code and workers too.
+"""
+
+from __future__ import annotations
+
+import ctypes
+import os
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from glob import escape, iglob
+from itertools import islice
+
+from .._process import warn
+
+IN_OPEN = 0x20
+# A user has a limited number of watches. An app with more files than this lists their directory, which is an open too.
+MAX_WATCHES = 256
+# Linux returns no part of an event, and the largest has a header of 16 bytes and a name of 256.
+EVENT_BYTES = 272
+# What the app has done in this process: "read partition" and "opened data".
+observed: set[str] = set()
+
+
+@contextmanager
+def watch_data() -> Iterator[None]:
+    """Notes whether the node's data is opened during the block. Without inotify, the data counts as unopened."""
+    data, libc = os.environ.get("TRIBUTARY_DATA"), ctypes.CDLL(None)
+    is_needed = data and "opened data" not in observed and hasattr(libc, "inotify_init1")
+    events = libc.inotify_init1(os.O_NONBLOCK | os.O_CLOEXEC) if is_needed else -1
+    if not data or events < 0:
+        yield
+        return
+    try:
+        # The list is complete before the first watch, because listing opens the directories.
+        for path in [data, *islice(iglob(f"{escape(data)}/**", recursive=True), MAX_WATCHES)]:
+            libc.inotify_add_watch(events, os.fsencode(path), IN_OPEN)
+        yield
+    finally:
+        with suppress(BlockingIOError):
+            os.read(events, EVENT_BYTES)
+            observed.add("opened data")
+        os.close(events)
+
+
+def check_partition() -> None:
+    """Call this only after training. An app without an evaluation has no reason to open its data before then."""
+    if observed == {"read partition"}:
+        problem = "the app read its partition, which is 0 of 1 on every node, and was not seen to open this node's data"
+        warn("SamePartition", f"{problem}: load the path in TRIBUTARY_DATA")
