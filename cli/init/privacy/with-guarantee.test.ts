@@ -63,6 +63,18 @@ it.each([
   expect(output.includes('there are only 60 groups')).toBe(warns)
 })
 
+it('keeps the scales of inputs that are derived from the time', async () => {
+  const lines = Array.from({ length: 1200 }, (_, row) =>
+    [new Date(1.7e12 + row * 3_600_000).toISOString(), Math.floor(row / 30), Math.sin(row)].join(),
+  )
+  const path = join(dir, 'series.csv')
+  writeFileSync(path, `time,patient,pulse\n${lines.join('\n')}\n`)
+  const { model } = await start({ data: [path], nodes: 2, label: 'pulse', task: 'forecast' })
+  expect(model.inputs?.[0]?.columns?.find(({ name }) => name === 'hour')).toMatchObject({
+    missing: { fixed: { value: 12 } },
+  })
+})
+
 it('bounds the loss of a regression', async () => {
   const { folder, campaign, output } = await start({ label: 'dose', task: 'regression' })
   expect(output).toContain('understates large errors')

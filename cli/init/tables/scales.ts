@@ -73,7 +73,10 @@ export function withFixedScales(proposal: Proposal): Proposal {
       ...column,
       ...fix(column.name, column),
       ...(column.missing?.type === 'Mean' && {
-        missing: { type: 'Fixed' as const, fixed: { value: find(column.name).center } },
+        missing: {
+          type: 'Fixed' as const,
+          fixed: { value: column.scale?.fixed?.center ?? find(column.name).center },
+        },
       }),
     }))
     return { ...input, ...(columns && { columns }) }
