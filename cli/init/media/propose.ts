@@ -129,7 +129,12 @@ function findGroup(
     cells: column.cells.slice(0, nodes.size),
     testCells: column.cells[nodes.size],
   }))
-  return chooseGroup(ofNodes, { group: flags.group, nodes: flags.nodes, isTimed: false })
+  return chooseGroup(ofNodes, {
+    group: flags.group,
+    nodes: flags.nodes,
+    epsilon: flags.epsilon,
+    isTimed: false,
+  })
 }
 
 /** An anomaly detector takes the files without their labels. */

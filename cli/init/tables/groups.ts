@@ -1,6 +1,7 @@
 // Decides whether whole subjects are held out, and which columns are therefore no inputs.
 import { isNamedLikeSubject, NO_GROUP } from '#data-readers/cells/names.ts'
 import { sumBy } from '#util/sum.ts'
+import { checkUnit, guessUnit } from '../privacy/choose-unit.ts'
 import type { Proposal } from '../proposal.ts'
 import { formatNames, type Profile } from './profile.ts'
 import { FEW_SUBJECTS, findSubjects, MANY_SUBJECTS, type Subject } from './subjects.ts'
@@ -10,6 +11,8 @@ import { findColumn } from './target.ts'
 export interface GroupRequest {
   /** The value of `--group`. */
   readonly group?: string | undefined
+  /** The columns of `--set groupBy`, of which `group` names only the first. */
+  readonly givenGroups?: readonly Profile[] | undefined
   /** The number of nodes that each table is split into. */
   readonly nodes?: number | undefined
   /** Set if the nodes are parts of one table, where an identifier means the same everywhere. */
@@ -17,6 +20,8 @@ export interface GroupRequest {
   readonly label?: Profile | undefined
   /** Whether the rows are sorted by time. */
   readonly isTimed: boolean
+  /** With a guarantee, the groups are also the protected units. */
+  readonly epsilon?: number | undefined
 }
 
 export interface Grouping extends Pick<Proposal, 'warnings' | 'doubt'> {
@@ -35,12 +40,21 @@ const MAX_SPANNING = 0.25
 const RECORDING = /^(.*\d)[-_/][a-z]{0,5}\d{1,3}(?:\.[a-z]\w{1,3})?$/i
 
 export function chooseGroup(columns: readonly Profile[], request: GroupRequest): Grouping {
-  const grouping = findGrouping(columns, request)
+  const grouping = protect(findGrouping(columns, request), columns, request)
   const isIdentifier = ({ name, values }: Profile): boolean =>
     isNamedLikeSubject(name) && values.size >= MANY_SUBJECTS
   const isDivided = request.splitBy !== undefined && request.group !== NO_GROUP && !request.isTimed
   const subject = grouping.group ?? (isDivided ? columns.find(isIdentifier) : undefined)
   return { ...grouping, warnings: [...grouping.warnings, ...(subject ? warnOfShared(subject) : [])] }
+}
+
+function protect(grouping: Grouping, columns: readonly Profile[], request: GroupRequest): Grouping {
+  const { group } = grouping
+  if (request.epsilon === undefined) return grouping
+  if (request.group === undefined) return guessUnit(columns, request, group) ?? grouping
+  if (!group) return grouping
+  const { omitted, warnings } = checkUnit(columns, request, request.givenGroups ?? [group])
+  return { group, omitted: [...grouping.omitted, ...omitted], warnings }
 }
 
 /** Each node draws its own held-out subjects, so another node may train on them. */

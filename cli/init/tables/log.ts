@@ -4,7 +4,15 @@ import { renameColumns, toLooseName } from '#data-readers/table/match-columns.ts
 import { VALUE_COLUMNS } from '#data-readers/windows/infer-settings.ts'
 import type { DatasetFields } from '../proposal.ts'
 import { markKept } from './given.ts'
-import { describeOrder, findClock, findSeries, getQuantile, type Order, type OrderRequest } from './order.ts'
+import {
+  describeOrder,
+  findClock,
+  findSeries,
+  getQuantile,
+  type Order,
+  type OrderRequest,
+  protectSeries,
+} from './order.ts'
 import { type Profile } from './profile.ts'
 import { type ColumnTable, listSteps, toCells } from '#data-readers/cells/table.ts'
 import { findColumn } from './target.ts'
@@ -92,7 +100,7 @@ function renameTags<Value>(
   return new Map([...byTag.values()].map((value, at) => [names[at] ?? '', value]))
 }
 
-interface LogRequest extends Pick<OrderRequest, 'group' | 'settings'> {
+interface LogRequest extends Pick<OrderRequest, 'group' | 'settings' | 'epsilon'> {
   readonly label?: string | undefined
   /** The tags whose values vary. The others, such as a logger's own events, do not set the pace. */
   readonly tags: readonly string[]
@@ -109,7 +117,7 @@ export function describeLog(
     throw new Error(
       `the table has a row for each value of ${JSON.stringify(tag.name)}, but no column of times; name it with --set time.column=NAME, and its notation with time.format or time.pattern`,
     )
-  const groups = findSeries(others, clock, request, [tag])
+  const { groups, warnings } = protectSeries(others, findSeries(others, clock, request, [tag]), request)
   const series = renameTags(listSeries(clock.times, tag, groups), request.settings)
   const paces = new Map(tags.map((name) => [name, measurePace(series.get(name) ?? [])]))
   const [busiest = ''] = [...paces].sort(([, one], [, other]) => other.readings - one.readings)[0] ?? []
@@ -124,7 +132,7 @@ export function describeLog(
     request.settings.columns?.find(({ name }) => name === '*') ?? {}
   const order = describeOrder([], clock, groups, false)
   return {
-    order: { ...order, series: series.get(leader) ?? [] },
+    order: { ...order, series: series.get(leader) ?? [], warnings: [...order.warnings, ...warnings] },
     fields: {
       longForm: { tagColumn: tag.name, valueColumn: value.name },
       missing: MARKERS,

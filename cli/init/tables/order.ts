@@ -3,11 +3,12 @@ import { hasIdName, isNamedLikeSubject, NO_GROUP } from '#data-readers/cells/nam
 import { listSteps } from '#data-readers/cells/table.ts'
 import { parseTimeOfDay } from '#data-readers/time/parse-time.ts'
 import { sumBy } from '#util/sum.ts'
+import { checkUnit, guessUnit } from '../privacy/choose-unit.ts'
 import type { Commented, DatasetFields } from '../proposal.ts'
 import type { Settings } from '../settings.ts'
 import { chooseGroup, type Grouping, type GroupRequest } from './groups.ts'
 import { createParser, listNames, listNotations, type Profile, toNumber } from './profile.ts'
-import { findSubjects, mayIdentify } from './subjects.ts'
+import { findSubjects, isConstantWithin, mayIdentify } from './subjects.ts'
 import { findColumn } from './target.ts'
 
 export interface Order extends Commented<Pick<DatasetFields, 'time' | 'groupBy'>>, Omit<Grouping, 'group'> {
@@ -51,24 +52,52 @@ const MAX_SKIPPED_WINDOWS = 0.25
 export function findOrder(columns: readonly Profile[], request: OrderRequest): Order {
   const { isSeries, settings, ignored = [] } = request
   const clock = findClock(columns, isSeries, settings.time)
-  if (isSeries) return describeOrder(columns, clock, findSeries(columns, clock, request), true)
-  const wanted = request.group ?? settings.groupBy?.[0]
   const all = [...columns, ...ignored.filter(({ kind }) => kind !== 'absent')]
+  if (isSeries) {
+    const { groups, ...unit } = protectSeries(all, findSeries(columns, clock, request), request)
+    const order = describeOrder(columns, clock, groups, true)
+    return { ...order, ...unit, warnings: [...order.warnings, ...unit.warnings] }
+  }
+  const wanted = request.group ?? settings.groupBy?.[0]
+  const givenGroups = findGivenGroups(all, settings.groupBy)
   const { group, warnings, ...grouping } = chooseGroup(all, {
     ...request,
     group: wanted,
+    givenGroups,
     isTimed: clock !== undefined,
   })
-  const groups = findGivenGroups(all, settings.groupBy) ?? (group ? [group] : [])
+  const groups = givenGroups ?? (group ? [group] : [])
   // By itself, groupBy only tells the sources of a log apart.
   const holdsOutGroups = group !== undefined && !(settings.groupBy && clock)
   const order = describeOrder(columns, holdsOutGroups && !settings.time ? undefined : clock, groups, false)
   return {
     ...order,
     ...grouping,
-    warnings: [...order.warnings, ...(group && !holdsOutGroups ? [] : warnings)],
+    warnings: [
+      ...order.warnings,
+      ...(group && !holdsOutGroups && request.epsilon === undefined ? [] : warnings),
+    ],
     holdsOutGroups,
   }
+}
+
+/** A guarantee protects whole series, so each person must be one. */
+export function protectSeries(
+  columns: readonly Profile[],
+  groups: readonly Profile[],
+  request: Omit<OrderRequest, 'isSeries' | 'label'>,
+): Omit<Grouping, 'group'> & { groups: readonly Profile[] } {
+  const unchanged = { groups, omitted: [], warnings: [] }
+  if (request.epsilon === undefined || request.group === NO_GROUP) return unchanged
+  if ((request.group ?? request.settings.groupBy) !== undefined)
+    return { groups, ...checkUnit(columns, request, groups) }
+  const guess = guessUnit(columns, request, groups[0])
+  if (!guess?.group) return unchanged
+  const { group, ...unit } = guess
+  // A smaller unit would cut the series into pieces, and protect no more.
+  const isLarger = (outer: Profile): boolean =>
+    isConstantWithin(outer, group) && !isConstantWithin(group, outer)
+  return groups.length > 0 && groups.every(isLarger) ? unchanged : { groups: [group], ...unit }
 }
 
 export function describeOrder(

@@ -180,10 +180,11 @@ function chooseInputs(
 ): { inputs: Input[]; order: Order; all: Profile[] } {
   const isForecast = target.task === 'forecast'
   const others = columns.filter((column) => column !== target.label && column.kind !== 'absent')
-  const { group, nodes, splitBy, given: { settings } = { settings: {} } } = flags
+  const { group, nodes, splitBy, epsilon, given: { settings } = { settings: {} } } = flags
   const label = target.task === 'anomalies' ? undefined : target.label
   const attempt = (isSeries: boolean): ReturnType<typeof chooseInputs> => {
-    const order = known ?? findOrder(others, { isSeries, label, group, nodes, splitBy, settings, ignored })
+    const order =
+      known ?? findOrder(others, { isSeries, label, group, nodes, splitBy, epsilon, settings, ignored })
     const all = columns.map((column) => withRole(column, order))
     const choices = listChoices(all, target, order)
     if (model) return { order, all, inputs: matchInputs(model.inputs, choices, isForecast) }

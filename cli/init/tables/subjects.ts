@@ -26,7 +26,7 @@ const HINT = new RegExp(
   `engine|vehicle|asset|battery|serial|trial|run|case|driver|player|client|pat|${NUMBER}$`,
 )
 /** Nodes may hold different periods or age groups, and their rows may be sorted by them. */
-const QUANTITY = /time|date|year|^yr|month|mnth|week|day|doy|hour|cycle|age$|period|step|visit/
+export const QUANTITY = /time|date|year|^yr|month|mnth|week|day|doy|hour|cycle|age$|period|step|visit/
 /** With this many values on each node, a name is evidence enough. */
 export const MANY_SUBJECTS = 10
 export const FEW_SUBJECTS = 3
@@ -36,15 +36,19 @@ const MIN_VALUES_PER_MISSING = 50
 /** The mean number of rows that each value needs. */
 const MIN_REPEATS = { person: 1.1, other: 1.5 }
 const MAX_RUNS_PER_VALUE = 1.5
-const MIN_UNSHARED = 0.9
+export const MIN_UNSHARED = 0.9
 
 /** Whether the column's values may be names of something, and nearly every row has one. */
-export function mayIdentify({ kind, isInteger, missing, values, size }: Profile): boolean {
-  const isDiscrete =
-    kind === 'number' || kind === 'constant' ? isInteger : ['category', 'identifier', 'text'].includes(kind)
-  return (
-    isDiscrete && size === undefined && sum(missing.values()) <= sum(values.values()) / MIN_VALUES_PER_MISSING
-  )
+export function mayIdentify(column: Profile): boolean {
+  const { missing, values } = column
+  return isDiscrete(column) && sum(missing.values()) <= sum(values.values()) / MIN_VALUES_PER_MISSING
+}
+
+export function isDiscrete({ kind, isInteger, size }: Profile): boolean {
+  if (size !== undefined) return false
+  return kind === 'number' || kind === 'constant'
+    ? isInteger
+    : ['category', 'identifier', 'text'].includes(kind)
 }
 
 /** Returns the likeliest column first. */
@@ -140,7 +144,7 @@ function areApart({ sizes, distinct }: Layout): boolean {
 }
 
 /** Whether most rows add 1. With `within`, any rise will do, if it starts again when that column changes. */
-function isCounter({ cells }: Profile, within?: Profile): boolean {
+export function isCounter({ cells }: Profile, within?: Profile): boolean {
   const fitting = cells.map((first, node) => {
     const numbers = first.slice(0, MAX_COUNTED).map(toNumber)
     const keys = within?.cells[node] ?? []
@@ -155,7 +159,7 @@ function isCounter({ cells }: Profile, within?: Profile): boolean {
   return fitting.every(Boolean)
 }
 
-function isConstantWithin({ cells }: Profile, group: Profile): boolean {
+export function isConstantWithin({ cells }: Profile, group: Profile): boolean {
   return cells.every((first, node) => {
     const known = new Map<string | undefined, string>()
     return first.every((text, row) => {

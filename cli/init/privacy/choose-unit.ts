@@ -1,0 +1,133 @@
+// Decides which of a table's identifiers is the person, whom `--epsilon` must protect.
+import { isNamedLikeSubject, NO_GROUP } from '#data-readers/cells/names.ts'
+import { sum } from '#util/sum.ts'
+import type { Grouping, GroupRequest } from '../tables/groups.ts'
+import { formatNames, type Profile } from '../tables/profile.ts'
+import { MANY_SUBJECTS } from '../tables/subjects.ts'
+import { findIdentifiers, type Identifier, staysEqual } from './identifiers.ts'
+
+/** A patient has at most this many stays on average, and a doctor or a ward has more patients. */
+const MAX_INNER_UNITS = 8
+/** With fewer inner units on average, a column may be a weight or a birth date that some patients share by chance. */
+const MIN_INNER_UNITS = 1.15
+/** Every pair of candidates is compared. */
+const MAX_CANDIDATES = 32
+
+type UnitRequest = Pick<GroupRequest, 'nodes' | 'splitBy'>
+
+/** `guessed` may be the person although it has few values. */
+export function findPerson(
+  columns: readonly Profile[],
+  { nodes = 1, splitBy }: UnitRequest,
+  guessed?: Profile,
+): { person: Identifier | undefined; identifiers: Identifier[] } {
+  const tables = columns[0]?.cells.length ?? 1
+  const identifiers = findIdentifiers(columns, tables === 1 || splitBy !== undefined).sort(byLikelihood)
+  const repeated = identifiers
+    .filter(({ repeats, isPerson }) => repeats.length > 0 || isPerson)
+    .slice(0, MAX_CANDIDATES)
+  const enough = Math.max(MANY_SUBJECTS * tables, 2 * nodes)
+  const numerous = repeated.filter(({ column, units }) => column === guessed || units >= enough)
+  // A few machines are no people, but a few patients must still replace their stays.
+  const candidates = repeated.filter((outer) =>
+    numerous.some((inner) => inner === outer || contains(outer, inner)),
+  )
+  const personal = candidates.filter(
+    (outer) => !candidates.some((inner) => describes(outer, inner) || isCrowd(outer, inner, candidates)),
+  )
+  const person = personal.find((inner) => !personal.some((outer) => replaces(outer, inner)))
+  return { person, identifiers }
+}
+
+/** Of two columns that cross, such as patients and nurses, the patients are more and have more attributes. */
+function byLikelihood(one: Identifier, other: Identifier): number {
+  const rate = ({ units, attributes, isCode, isPerson, column }: Identifier): number[] => [
+    units * (1 + attributes) * (isCode || isPerson ? 2 : 1),
+    Number(isPerson),
+    Number(isNamedLikeSubject(column.name)),
+    column.values.keys().next().value?.length ?? 0,
+  ]
+  const ratings = rate(one)
+  return (
+    rate(other)
+      .map((rating, at) => rating - (ratings[at] ?? 0))
+      .find(Boolean) ?? 0
+  )
+}
+
+const hasSeveral = (outer: Identifier, inner: Identifier): boolean =>
+  inner.units >= MIN_INNER_UNITS * outer.units
+const contains = (outer: Identifier, inner: Identifier): boolean =>
+  outer.units < inner.units && staysEqual(outer.column, inner.repeats)
+
+/** Whether `outer` is a nearly unique attribute of the units that `inner` identifies. */
+function describes(outer: Identifier, inner: Identifier): boolean {
+  if (outer.isCode || isNamedLikeSubject(outer.column.name) || !(inner.isCode || inner.isPerson)) return false
+  return outer.units <= inner.units && !hasSeveral(outer, inner) && staysEqual(outer.column, inner.repeats)
+}
+
+/** A patient's number replaces that of the stay, even if few patients come twice. */
+function replaces(outer: Identifier, inner: Identifier): boolean {
+  return contains(outer, inner) && (outer.isCode || outer.isPerson || hasSeveral(outer, inner))
+}
+
+/** Whether `outer` is a ward or a doctor. A patient may also have many visits, but then most attributes are the patient's. */
+function isCrowd(outer: Identifier, inner: Identifier, all: readonly Identifier[]): boolean {
+  if (inner.units <= MAX_INNER_UNITS * outer.units || !contains(outer, inner)) return false
+  if (all.some((middle) => contains(outer, middle) && contains(middle, inner))) return false
+  // The outer column itself is one of the inner column's attributes.
+  const own = inner.attributes - outer.attributes - 1
+  if (outer.isPerson !== inner.isPerson) return inner.isPerson || (outer.attributes === 0 && own > 0)
+  return outer.attributes <= Math.max(own, 1)
+}
+
+/** Replaces a guess that was made only to hold out subjects. Returns undefined if no column can be the person. */
+export function guessUnit(
+  columns: readonly Profile[],
+  request: UnitRequest,
+  guessed?: Profile,
+): Grouping | undefined {
+  const { person, identifiers } = findPerson(columns, request, guessed)
+  if (!person) return undefined
+  const { column } = person
+  const rivals = identifiers
+    .filter((other) => other !== person && other.repeats.length > 0)
+    .map((other) => other.column)
+  const others =
+    rivals.length > 0
+      ? `; ${formatNames(rivals)} could also identify people, and no such column is an input`
+      : ''
+  const warning = `the guarantee protects each ${formatNames([column])}, which seems to identify the person${others}; to change that, start again with --group COLUMN or --group ${NO_GROUP}`
+  const question = `Which column names the person to protect: ${formatNames([column, ...rivals])} or ${NO_GROUP}? [${column.name}]`
+  return {
+    group: column,
+    omitted: identifiers.map((each) => each.column),
+    warnings: [...(person.isPerson && rivals.length === 0 ? [] : [warning]), ...warnOfSkipped(column)],
+    ...(rivals.length > 0 && { doubt: { question, flag: 'group' } }),
+  }
+}
+
+function warnOfSkipped(column: Profile): string[] {
+  const count = sum(column.missing.values())
+  return count > 0
+    ? [
+        `nodes skip the rows without a value of ${formatNames([column])} (${count} of those that were read), because no guarantee can assign them to a person`,
+      ]
+    : []
+}
+
+/** The user's groups stay, even if they divide a person. A rival that may be a measurement becomes an input. */
+export function checkUnit(
+  columns: readonly Profile[],
+  request: UnitRequest,
+  groups: readonly Profile[],
+): Grouping {
+  const { person, identifiers } = findPerson(columns, request)
+  const divided = person && !groups.every((group) => staysEqual(group, person.repeats)) ? [person.column] : []
+  const codes = identifiers.filter(({ isCode, isPerson }) => isCode || isPerson).map(({ column }) => column)
+  const warnings = divided.map(
+    (column) =>
+      `the guarantee protects each ${formatNames(groups)}, but one ${formatNames([column])} can have several; if that column identifies the person, people are protected less than epsilon states, so start again with --group ${JSON.stringify(column.name)}`,
+  )
+  return { omitted: [...divided, ...codes], warnings }
+}

@@ -1,0 +1,162 @@
+// Finds every column whose values may identify something with several rows, such as a patient, a stay or a ward.
+// The order of the rows does not matter, and each column is compared with a bounded number of others.
+import { isNamedLikeSubject, PERSON, toPlain } from '#data-readers/cells/names.ts'
+import { listSteps } from '#data-readers/cells/table.ts'
+import { spreadIndices } from '#simulation/fleet/listed-files.ts'
+import { sumBy } from '#util/sum.ts'
+import { type Profile, toNumber } from '../tables/profile.ts'
+import {
+  findSubjects,
+  isCounter,
+  isDiscrete,
+  MANY_SUBJECTS,
+  MIN_UNSHARED,
+  QUANTITY,
+} from '../tables/subjects.ts'
+
+type Repeat = readonly [node: number, firstRow: number, row: number]
+
+export interface Identifier {
+  readonly column: Profile
+  /** The number of different values, summed over the nodes. */
+  readonly units: number
+  /** A sample of the rows that repeat a value. */
+  readonly repeats: readonly Repeat[]
+  /** The number of other columns that describe its units, as age and sex describe a patient. */
+  readonly attributes: number
+  /** Whether the values look issued, not measured. */
+  readonly isCode: boolean
+  readonly isPerson: boolean
+}
+
+const MAX_MISSING_SHARE = 0.25
+const MAX_COMPARED = { columns: 64, rows: 2000 }
+/** Typing errors may break a dependency in this share of the rows. */
+const MAX_EXCEPTIONS = 0.01
+/** The share of the values that must repeat. A few measurements are equal by chance. */
+const MIN_REPEATED = { code: 0.01, other: 0.15 }
+/** Unless the nodes have values of their own, a column with fewer values on each is taken for a category. */
+const MIN_SHARED_UNITS = 30
+/** A column describes the units if chance would have made it differ in this many repeats. */
+const MIN_AGREEMENTS = 10
+/** Weights in grams and postal codes are shorter. */
+const MIN_CODE_DIGITS = 6
+/** In a numbering, this share of the steps between values is the smallest step. */
+const MIN_DENSE_SHARE = 0.9
+/** If the median step is this many times the smallest, values hardly repeat by chance. */
+const MIN_SPARSE_RATIO = 10
+/** A percentage also has every value from 0 on. */
+const MAX_SCALE_VALUES = 101
+const COMPACT_DATE = /^(?:19|20)\d\d(?:0[1-9]|1[0-2])[0-3]\d$/
+
+/** @param isOneTable whether all rows come from one table, so that shared values say nothing about a column */
+export function findIdentifiers(columns: readonly Profile[], isOneTable: boolean): Identifier[] {
+  const subjects = new Set(findSubjects(columns).map(({ column }) => column))
+  const varying = columns.filter(({ values }) => values.size > 1)
+  const compared = Array.from(
+    spreadIndices(varying.length, MAX_COMPARED.columns),
+    (at) => varying[at] as Profile,
+  )
+  return varying.filter(isDiscrete).flatMap((column) => {
+    const { firstRows, values, units, repeats, repeatedShare, missingShare } = indexRows(column)
+    if (missingShare > MAX_MISSING_SHARE || (values.length < MANY_SUBJECTS && !subjects.has(column)))
+      return []
+    const { isCode, isEvident } = describeForm(column, values)
+    const attributes = compared.filter(
+      (other) =>
+        other !== column && staysEqual(other, repeats) && variesFreely(other, firstRows, repeats.length),
+    ).length
+    const isPerson = PERSON.test(toPlain(column.name))
+    const identifier = { column, units, repeats, attributes, isCode, isPerson }
+    if (subjects.has(column) || (isCode && repeats.length === 0)) return identifier
+    if (repeatedShare < MIN_REPEATED[isCode ? 'code' : 'other']) return []
+    return showsIdentity(identifier, values.length, isOneTable && isEvident) ? identifier : []
+  })
+}
+
+/** Values that the nodes do not share also fit periods or age groups, so a quantity's name asks for more evidence. */
+function showsIdentity(
+  { column, units, attributes }: Identifier,
+  distinct: number,
+  isEvident: boolean,
+): boolean {
+  const nodes = column.cells.length
+  const isMany = units >= MIN_SHARED_UNITS * nodes
+  if (isMany && (attributes > 0 || isNamedLikeSubject(column.name))) return true
+  const isApart = nodes > 1 && distinct >= MIN_UNSHARED * units
+  return !QUANTITY.test(toPlain(column.name)) && (isApart || (isMany && isEvident))
+}
+
+/** `firstRows` has the first row of each value on each node, in the order of the values. */
+function indexRows({ cells, missing, isNumeric }: Profile) {
+  const nodes = cells.map((first) => Map.groupBy(first.keys(), (row) => first[row] ?? ''))
+  const texts = [...new Set(nodes.flatMap((own) => [...own.keys()])).difference(missing)]
+  const values = isNumeric ? texts.sort((one, other) => Number(one) - Number(other)) : texts.sort()
+  const ranks = new Map(values.map((text, rank) => [text, rank]))
+  const groups = nodes.map((own) =>
+    [...own]
+      .filter(([text]) => ranks.has(text))
+      .sort(([one], [other]) => (ranks.get(one) ?? 0) - (ranks.get(other) ?? 0))
+      .map(([, rows]) => rows),
+  )
+  const all = groups.flatMap((own, node) =>
+    own.flatMap(([first = 0, ...later]) => later.map((row): Repeat => [node, first, row])),
+  )
+  const units = sumBy(groups, ({ length }) => length)
+  return {
+    values,
+    units,
+    firstRows: groups.map((own) => own.map(([first = 0]) => first)),
+    repeats: Array.from(spreadIndices(all.length, MAX_COMPARED.rows), (at) => all[at] as Repeat),
+    repeatedShare: sumBy(groups.flat(), ({ length }) => Number(length > 1)) / units,
+    missingShare: 1 - (units + all.length) / sumBy(cells, ({ length }) => length),
+  }
+}
+
+/** `isEvident` says that no measurement would repeat such values. */
+function describeForm(column: Profile, values: readonly string[]): { isCode: boolean; isEvident: boolean } {
+  const hasOneWidth = values.every(({ length }) => length === values[0]?.length)
+  if (!column.isNumeric) {
+    const isCode = hasOneWidth || values.every((text) => /\d/.test(text))
+    return { isCode, isEvident: isCode }
+  }
+  const numbers = values.map(toNumber)
+  const steps = Float64Array.from(listSteps([...new Set(numbers)])).sort()
+  const getStep = (share: number): number => (steps[Math.floor(share * steps.length)] ?? 1) / (steps[0] ?? 1)
+  const isLong =
+    hasOneWidth &&
+    String(numbers[0]).length >= MIN_CODE_DIGITS &&
+    !values.every((text) => COMPACT_DATE.test(text))
+  const isNumbering =
+    steps.at(-1) === 1 &&
+    [0, 1].includes(numbers[0] ?? NaN) &&
+    values.length > MAX_SCALE_VALUES &&
+    !isCounter(column)
+  return {
+    isCode: isLong || getStep(MIN_DENSE_SHARE) === 1,
+    isEvident: isLong || isNumbering || getStep(0.5) >= MIN_SPARSE_RATIO,
+  }
+}
+
+/** Whether the column keeps its value in the rows that repeat an identifier. Missing cells count for neither side. */
+export function staysEqual({ cells, missing }: Profile, repeats: readonly Repeat[]): boolean {
+  let allowed = MAX_EXCEPTIONS * repeats.length
+  return repeats.every(([node, firstRow, row]) => {
+    const one = cells[node]?.[firstRow] ?? ''
+    const other = cells[node]?.[row] ?? ''
+    return one === other || missing.has(one) || missing.has(other) || --allowed >= 0
+  })
+}
+
+/** A column that is derived from a quantity, as an age group is from the age, never returns to an earlier value. */
+function variesFreely(
+  { cells, missing }: Profile,
+  firstRows: readonly (readonly number[])[],
+  repeats: number,
+): boolean {
+  const returns = sumBy(firstRows.entries(), ([node, rows]) => {
+    const texts = rows.map((row) => cells[node]?.[row] ?? '').filter((text) => !missing.has(text))
+    return texts.filter((text, at) => text !== texts[at - 1]).length - new Set(texts).size
+  })
+  return returns * Math.min(1, repeats / sumBy(firstRows, ({ length }) => length)) >= MIN_AGREEMENTS
+}
