@@ -32,6 +32,8 @@ export interface Proposal {
   readonly rows: ReadonlyMap<string, number>
   /** The number of groups of each node, if a table has `groupBy`. In a large table, only the first rows count. */
   readonly groups?: ReadonlyMap<string, number> | undefined
+  /** The subject with the most rows among those that were read. It is set only for trees. */
+  readonly largestGroup?: { readonly columns: readonly string[]; readonly rows: number } | undefined
   /** The rounded mean and deviation of a table's numeric inputs and label, by name. `withFixedScales` applies them. */
   readonly scales?: ReadonlyMap<string, FixedScale>
   /** Set if the nodes are sites of which there are only descriptions. Their owners have named the data set. */

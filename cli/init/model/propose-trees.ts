@@ -1,6 +1,8 @@
 // Proposes a campaign that grows boosted trees.
+import { TREE_FIELDS } from '#federation/trees/settings.ts'
 import { sum } from '#util/sum.ts'
 import { type CampaignFields, type Commented, extendCampaign, type Proposal } from '../proposal.ts'
+import { formatCells } from '../tables/profile.ts'
 
 const TREES = { usual: 100, most: 300 }
 /** From this many rows on, trees often still improve after 100 rounds. Otherwise until.patience ends the campaign. */
@@ -16,6 +18,7 @@ export function withTrees(proposal: Proposal): Proposal {
   const hasTrend = proposal.task === 'forecast' && !proposal.model.fields.outputs?.[0]?.classes
   const warnings = [
     ...proposal.warnings,
+    ...warnOfLeaves(proposal),
     ...(isPlain
       ? [
           `masks need ${MIN_MEMBERS} nodes, so trainer.trees.histograms is Plain: the hub can rebuild much of a node's binned rows from its histograms; if you do not trust the hub with them, add nodes or remove --model trees`,
@@ -48,6 +51,31 @@ export function withTrees(proposal: Proposal): Proposal {
     proposeWeights(proposal),
     proposeHoldout(proposal),
   ].reduce(extendCampaign, described)
+}
+
+/** Where few or no rows were read, the mean size of a node's groups still shows how large one of them must be. */
+function warnOfLeaves({
+  largestGroup,
+  groups = new Map<string, number>(),
+  rows,
+  dataset,
+  events,
+}: Proposal): string[] {
+  const leafRows = TREE_FIELDS.minLeafRows.parse(undefined)
+  const means = [...groups].map(([node, count]) => ({
+    columns: dataset.fields.groupBy ?? [],
+    rows: count > 0 ? Math.ceil((rows.get(node) ?? 0) / count) : 0,
+  }))
+  const [largest] = [...(largestGroup ? [largestGroup] : []), ...means].sort(
+    (one, other) => other.rows - one.rows,
+  )
+  if (!largest || largest.rows < leafRows) return []
+  const remedy = events
+    ? 'treat the model as personal data, because no Rows guarantee covers labels from --events'
+    : "replace --model trees with --epsilon 3 and name the person's column with --group, which trains a linear model under a Rows guarantee for each person"
+  return [
+    `a leaf can hold a single group, so the published model can reveal that group's label: a leaf needs ${leafRows} rows (minLeafRows), and one ${formatCells(largest.columns)} has at least ${largest.rows}; if the groups are people, ${remedy}`,
+  ]
 }
 
 const PLAIN: Commented<CampaignFields> = {

@@ -14,6 +14,7 @@ import {
 import { warnOfDisagreement, warnOfDistantTest } from './agreement.ts'
 import { warnOfCopies } from './copies.ts'
 import { describeListed, noteDoubts, warnOfMissing } from './doubts.ts'
+import { findLargestGroup } from './largest-group.ts'
 import type { Location } from './locate.ts'
 import { countScores, fitOutput, matchInputs, noteGuesses, type Signature } from './match-model.ts'
 import { chooseWindow, findOrder, type Order } from './order.ts'
@@ -70,6 +71,13 @@ export function proposeForTables(data: Tables, flags: TargetFlags, model?: Signa
     task: target.task,
     rows: new Map([...data.nodes].map(([name, { rows }]) => [name, rows])),
     groups: countGroups(data.nodes, order.fields.groupBy),
+    largestGroup: data.order
+      ? undefined
+      : findLargestGroup(
+          profiles.filter((column) => column.name !== label?.name),
+          groups,
+          flags,
+        ),
     scales: measureScales(compared, [...data.nodes.values()]),
     dataset: {
       fields: {

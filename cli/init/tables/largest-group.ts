@@ -1,0 +1,34 @@
+// Finds the subject with the most rows, which may fill a leaf of a tree alone.
+import { findPerson } from '../privacy/choose-unit.ts'
+import type { Proposal } from '../proposal.ts'
+import { listNames, type Profile } from './profile.ts'
+import { findSubjects } from './subjects.ts'
+import type { TargetFlags } from './target.ts'
+
+/** Unless the user has named the groups, subjects also count if they are not held out whole. */
+export function findLargestGroup(
+  columns: readonly Profile[],
+  groups: readonly Profile[],
+  flags: TargetFlags,
+): Proposal['largestGroup'] {
+  if (flags.model !== 'trees') return undefined
+  const isGiven = (flags.group ?? flags.given?.settings.groupBy) !== undefined
+  const guessed = isGiven ? undefined : (findPerson(columns, flags).person ?? findSubjects(columns)[0])
+  return [groups, guessed ? [guessed.column] : []]
+    .filter(({ length }) => length > 0)
+    .map((keys) => ({ columns: listNames(keys), rows: countLargest(keys, flags.splitBy !== undefined) }))
+    .sort((one, other) => other.rows - one.rows)[0]
+}
+
+/** A leaf takes rows from all nodes, but separate files may use one number for different subjects. */
+function countLargest(keys: readonly Profile[], isOneTable: boolean): number {
+  const sizes = new Map<string, number>()
+  for (const [node, first] of keys[0]?.cells.entries() ?? [])
+    for (const row of first.keys()) {
+      const texts = keys.map(({ cells }) => cells[node]?.[row] ?? '')
+      const key = [isOneTable ? 0 : node, ...texts].join('\0')
+      if (!keys.some(({ missing }, at) => missing.has(texts[at] ?? '')))
+        sizes.set(key, (sizes.get(key) ?? 0) + 1)
+    }
+  return [...sizes.values()].reduce((most, size) => Math.max(most, size), 0)
+}
