@@ -9,7 +9,7 @@ export const Survey = z
       .max(1_000_000)
       .default(20)
       .describe(
-        'Minimum samples per node, and values per column, for statistics to be reported. A mean of few values would reveal too much.',
+        'Minimum samples per node, and values per column, for statistics to be reported. It counts rows, not people. A mean of few values would reveal too much.',
       ),
   })
   .prefault({})

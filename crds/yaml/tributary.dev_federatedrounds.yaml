@@ -2560,8 +2560,8 @@ spec:
                   properties:
                     minSamples:
                       default: 20
-                      description: "Minimum samples per node, and values per column, for statistics to be reported. A mean of few
-                        values would reveal too much. Default: 20."
+                      description: "Minimum samples per node, and values per column, for statistics to be reported. It counts rows,
+                        not people. A mean of few values would reveal too much. Default: 20."
                       type: integer
                       minimum: 2
                       maximum: 1000000
