@@ -11,7 +11,8 @@ import {
   type ModelFields,
   type Proposal,
 } from '../proposal.ts'
-import { chooseGroup, type Grouping } from '../tables/groups.ts'
+import type { Grouping } from '../tables/grouping.ts'
+import { chooseGroup } from '../tables/groups.ts'
 import { describeColumn } from '../tables/inputs.ts'
 import {
   countScores,

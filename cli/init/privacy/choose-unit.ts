@@ -1,7 +1,7 @@
 // Decides which of a table's identifiers is the person, whom `--epsilon` must protect.
 import { isNamedLikeSubject, NO_GROUP } from '#data-readers/cells/names.ts'
 import { sum } from '#util/sum.ts'
-import type { Grouping, GroupRequest } from '../tables/groups.ts'
+import type { Grouping, GroupRequest } from '../tables/grouping.ts'
 import { formatNames, type Profile } from '../tables/profile.ts'
 import { MANY_SUBJECTS } from '../tables/subjects.ts'
 import { findIdentifiers, type Identifier, staysEqual } from './identifiers.ts'

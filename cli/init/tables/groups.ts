@@ -2,34 +2,11 @@
 import { isNamedLikeSubject, NO_GROUP } from '#data-readers/cells/names.ts'
 import { sumBy } from '#util/sum.ts'
 import { checkUnit, guessUnit } from '../privacy/choose-unit.ts'
-import type { Proposal } from '../proposal.ts'
+import type { Grouping, GroupRequest } from './grouping.ts'
 import { formatNames, type Profile } from './profile.ts'
 import { FEW_SUBJECTS, findSubjects, MANY_SUBJECTS, type Subject } from './subjects.ts'
 import { shuffle } from '#data-readers/cells/table.ts'
 import { findColumn } from './target.ts'
-
-export interface GroupRequest {
-  /** The value of `--group`. */
-  readonly group?: string | undefined
-  /** The columns of `--set groupBy`, of which `group` names only the first. */
-  readonly givenGroups?: readonly Profile[] | undefined
-  /** The number of nodes that each table is split into. */
-  readonly nodes?: number | undefined
-  /** Set if the nodes are parts of one table, where an identifier means the same everywhere. */
-  readonly splitBy?: string | undefined
-  readonly label?: Profile | undefined
-  /** Whether the rows are sorted by time. */
-  readonly isTimed: boolean
-  /** With a guarantee, the groups are also the protected units. */
-  readonly epsilon?: number | undefined
-}
-
-export interface Grouping extends Pick<Proposal, 'warnings' | 'doubt'> {
-  /** Absent if single rows or the newest ones are held out. */
-  readonly group?: Profile | undefined
-  /** The columns that number subjects. */
-  readonly omitted: readonly Profile[]
-}
 
 const MAX_SHARED = 0.1
 /** A group decides the label if shuffled rows change it this many times as often. */

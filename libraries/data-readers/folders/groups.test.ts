@@ -21,18 +21,27 @@ async function divide(seed: number, changes: object, store = new FileStore()) {
     ...changes,
   })
   const set = new FileSet(await listFolder(configuration), configuration, { store })
-  const { training, heldOut } = await set.divide(CLASSIFIER, {
+  const { training, heldOut, source } = await set.divide(CLASSIFIER, {
     fraction: 0.2,
     kind: HoldoutSplit.RANDOM,
     seed,
   })
   const toPatients = (files: Uint32Array) => new Set(Array.from(files, (file) => file % 10))
-  return { trained: toPatients(training), held: toPatients(heldOut), ...set.getReport() }
+  return {
+    trained: toPatients(training),
+    held: toPatients(heldOut),
+    people: source.people,
+    ...set.getReport(),
+  }
 }
 
 it.each([1, 2, 3])('holds out whole patients with seed %i, and skips a file without one', async (seed) => {
   const { trained, held, skipped, notes } = await divide(seed, { splitsGroups: true })
   expect([trained.size, held.size, skipped, notes]).toEqual([8, 2, { missingGroup: 1 }, []])
+})
+
+it("counts the patients as people if a site's policy names them", async () => {
+  expect(new Set((await divide(1, { person: ['patient'] })).people).size).toBe(10)
 })
 
 it('warns if another split divides the patients', async () => {

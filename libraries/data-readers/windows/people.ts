@@ -1,12 +1,17 @@
 // A site's owner can name the column of the person. It is read as a further group, so that no sample mixes people.
 import { sumBy } from '#util/sum.ts'
 import { isNoId, type RowKeySettings } from '../table/row-keys.ts'
-import { countByClass } from '../stratified.ts'
 import type { DataSource, RawTable, SourceSettings } from './data-source.ts'
 import { hashGroupIds } from './group-spelling.ts'
-import type { SampleRows, SampleSettings } from './samples.ts'
 
 type Settings = Pick<RowKeySettings, 'groupBy' | 'person'>
+
+export interface GroupIds {
+  /** An id for each group number. With them, the samples get `groups`. */
+  readonly groupIds?: Float64Array | undefined
+  /** The same for `people`. */
+  readonly personIds?: Float64Array | undefined
+}
 
 /** The data set's own groups come first. */
 export function withPersonGroups<Given extends Settings>(settings: Given): Given {
@@ -26,15 +31,21 @@ export function identifyPeople({ settings }: RawTable): Float64Array | undefined
 }
 
 /** Single rows then keep their order, so that naming the person changes no split. */
-export function onlyCountsPeople({ personIds, groupBy, window, ahead }: SampleSettings): boolean {
+export function onlyCountsPeople({
+  personIds,
+  groupBy,
+  window,
+  ahead,
+}: GroupIds &
+  Settings & { readonly window?: object | undefined; readonly ahead?: number | undefined }): boolean {
   return personIds !== undefined && !groupBy && !window && !ahead
 }
 
 /** @param numbers the group number of each sample */
 export function identifyRows(
   numbers: Uint32Array | undefined,
-  { groupIds, personIds }: SampleSettings,
-): Pick<SampleRows, 'groups' | 'people'> {
+  { groupIds, personIds }: GroupIds,
+): { groups?: Float64Array; people?: Float64Array } {
   if (!numbers) return {}
   const lookUp = (ids: Float64Array): Float64Array =>
     new Float64Array(numbers).map((group) => ids[group] as number)
@@ -55,13 +66,13 @@ export async function countFilteredPeople(source: DataSource, settings: SourceSe
     featureColumns: [],
     labelColumns: [],
   }
-  const countRows = async (where?: SourceSettings['where']): Promise<Map<number, number>> => {
+  const listRows = async (where?: SourceSettings['where']) => {
     // Under a protected unit, no row without an id makes the read fail.
     const unit = { independentRows: true, protectedUnit: { groupBy } }
     const raw = await source.read({ ...layout, ...unit, groupBy, person, where })
     const ids = identifyPeople(raw)
-    return countByClass(Float64Array.from(raw.table.groups ?? [], (group) => ids?.[group] ?? 0))
+    return Map.groupBy(raw.table.groups ?? [], (group) => ids?.[group])
   }
-  const kept = await countRows(settings.where)
-  return sumBy(await countRows(), ([id, rows]) => Number(rows > (kept.get(id) ?? 0)))
+  const kept = await listRows(settings.where)
+  return sumBy(await listRows(), ([id, rows]) => Number(rows.length > (kept.get(id)?.length ?? 0)))
 }

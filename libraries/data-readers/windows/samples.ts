@@ -16,7 +16,7 @@ import { keepsRowsApart, type ProtectedUnit } from '../table/row-keys.ts'
 import { withReport } from '../table/report.ts'
 import { checkWeights, isUsableWeight } from '../table/weights.ts'
 import { type RowOrder, sortRows } from './row-order.ts'
-import { identifyRows, onlyCountsPeople } from './people.ts'
+import { type GroupIds, identifyRows, onlyCountsPeople } from './people.ts'
 import { checkSize } from './size-limit.ts'
 import { dropIncomplete, dropUnlabeled } from './drop-incomplete.ts'
 import { type HeldValues, traceHeldValues } from './held-values.ts'
@@ -27,7 +27,7 @@ interface Window extends WindowShape {
   readonly maximumGapSeconds?: number | undefined
 }
 
-export interface SampleSettings extends LabelEncoding {
+export interface SampleSettings extends LabelEncoding, GroupIds {
   /** Default: each row is one sample. */
   readonly window?: Window | undefined
   /** Forecast horizon: the label is taken this many rows after the last input row. */
@@ -49,10 +49,6 @@ export interface SampleSettings extends LabelEncoding {
   readonly protectedUnit?: ProtectedUnit | undefined
   /** Whether a random split holds out whole groups. */
   readonly splitsGroups?: boolean | undefined
-  /** An id for each group number. With them, the samples get `groups`. */
-  readonly groupIds?: Float64Array | undefined
-  /** The same for `people`. */
-  readonly personIds?: Float64Array | undefined
 }
 
 /** A table of samples. Read their inputs with the functions of inputs.ts. */
