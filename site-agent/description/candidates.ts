@@ -1,6 +1,6 @@
 // Unless the owner names the person, any column whose values repeat may do so. A set of rows is then common only if it
 // has enough different values in each such column. Pure.
-import type { ColumnTable } from '#data-readers/cells/table.ts'
+import type { Cells, ColumnTable } from '#data-readers/cells/table.ts'
 import { toId } from '#data-readers/windows/group-spelling.ts'
 import { sum, sumBy } from '#util/sum.ts'
 
@@ -37,7 +37,7 @@ export class Candidates {
 
   /** @param hasId whether a cell can name someone. A row without a name may be anyone's, so it counts for nothing. */
   constructor({ columns }: ColumnTable, floor: number, hasId: (text: string) => boolean) {
-    const all = [...columns].flatMap(([name, { first }]) => toCandidate(name, first, floor, hasId) ?? [])
+    const all = [...columns].flatMap(([name, cells]) => toCandidate(name, cells, floor, hasId) ?? [])
     this.#all = all.sort((one, other) => other.enoughRows - one.enoughRows)
     this.#seen = new Float64Array(all[0]?.ids.length ?? 0)
   }
@@ -75,7 +75,7 @@ export class Candidates {
 
 function toCandidate(
   name: string,
-  cells: readonly string[],
+  { first: cells, counts }: Cells,
   floor: number,
   hasId: (text: string) => boolean,
 ): Candidate | undefined {
@@ -94,8 +94,11 @@ function toCandidate(
   const sizes = new Uint32Array(numbers.size)
   for (const id of ids) if (id !== NO_ID) sizes[id] = (sizes[id] as number) + 1
   const named = sum(sizes)
-  if (sizes.length < DEFAULT_FLOOR || sizes.length === named) return undefined
+  // The kept rows of a sorted file may have only its first few people.
+  const distinct = sizes.length + sumBy(counts.keys(), (text) => Number(!spellings.has(text)))
+  // Empty cells repeat too: an export may name each person only in their first row.
+  if (distinct < DEFAULT_FLOOR || sizes.length === ids.length) return undefined
   // A higher floor must not show more, as it would if it dropped the column of a few people.
-  const needed = sizes.length < floor ? DEFAULT_FLOOR : floor
+  const needed = Math.min(floor, distinct)
   return { name, ids, needed, enoughRows: ids.length - named + sum(sizes.sort().subarray(1 - needed)) }
 }

@@ -16,12 +16,13 @@ import { type DatasetPolicy, getProtectedColumns, getReaderSettings } from '../p
 import { locateFiles } from '../review/files.ts'
 import { Candidates, DEFAULT_FLOOR } from './candidates.ts'
 import { type ColumnDescription, type DatasetDescription, MAX_TEXT_LENGTH } from './format.ts'
-import { checkHeader, checkNames } from './header.ts'
+import { areSurelyNames, checkHeader, checkNames } from './header.ts'
 import { type Floor, roundCount, summarizeColumn } from './summarize.ts'
 
 /** All rows are counted, but only this many cells are kept. */
 const BUDGET = { kept: 10_000_000, counted: Infinity }
 const MEDIA = /\.(?:jpe?g|png|bmp|webp|tiff?|wav|flac|mp3|ogg)$/i
+const HIDDEN_NAMES = `withheld the columns' names, because the first line may be a row of data; if it is a header, pass --group COLUMN or --group ${NO_GROUP}, and otherwise name the columns in the policy's csv.header`
 
 export interface Described {
   readonly description: DatasetDescription
@@ -46,23 +47,41 @@ export async function describeDataset(
   const reduced: string[] = []
   const columns = [...allowed].flatMap(([title, cells]) => {
     const failures = floor.candidates?.failures
-    const summary = keys.has(cells) ? { type: 'Identifier' as const } : summarizeColumn(cells, title, floor)
+    const summary = keys.has(cells)
+      ? { type: 'Identifier' as const }
+      : (summarizeColumn(cells, title, floor) ?? (hasHeader && findType(cells, title, floor)))
     if (floor.candidates?.failures !== failures) reduced.push(title)
     return summary && title.length <= MAX_TEXT_LENGTH ? { name: title, ...summary } : []
   })
-  if (hasHeader && !policy.columns) checkNames(table, columns)
+  const needsCheck = hasHeader && !policy.columns
+  if (needsCheck) checkNames(table, columns)
   if (columns.length === 0) throw new Error('none of the allowed columns has enough values')
-  const named = [...allowed].flatMap(([title, cells]) => (keys.has(cells) ? title : []))
+  const hidesNames = needsCheck && floor.candidates !== undefined && !areSurelyNames(table, columns)
+  const named = [...allowed].flatMap(([title, cells]) => (keys.has(cells) && !hidesNames ? title : []))
   const description = {
     name,
     floor: floor.count,
     rows: roundCount(table.rows, floor.count),
     groupBy: named.length === groupBy?.length ? matchOrder(named, groupBy) : undefined,
     groups: groups && roundCount(groups, floor.count),
-    columns,
+    columns: hidesNames ? columns.map((column, at) => ({ ...column, name: `withheld ${at + 1}` })) : columns,
   }
-  const notes = [...listNotes(table, policy, columns, floor.count), ...noteUnit(floor, groupBy, reduced)]
+  const notes = [
+    ...listNotes(table, policy, columns, floor.count),
+    ...noteUnit(floor, groupBy, reduced),
+    ...(hidesNames ? [HIDDEN_NAMES] : []),
+  ]
   return { description, notes, isCautious: floor.candidates !== undefined }
+}
+
+/** A name in a header is nobody's value, so a column keeps its place even if the candidates withhold all of it. */
+function findType(
+  cells: Cells,
+  title: string,
+  { candidates, ...floor }: Floor,
+): Pick<ColumnDescription, 'type'> | undefined {
+  const type = candidates && summarizeColumn(cells, title, floor)?.type
+  return type && { type: type === 'Category' ? 'Text' : type }
 }
 
 /** @param table the cells before any conversion, which is how the readers compare IDs */

@@ -7,6 +7,7 @@ import { toCells } from '#data-readers/cells/table.ts'
 import { Random } from '#training/random.ts'
 import type { DescribeFlags } from '../commands/flags.ts'
 import { ensureIdentity, getSitePaths } from '../state.ts'
+import { Candidates } from './candidates.ts'
 import { describeSite } from './command.ts'
 import { SiteDescription } from './format.ts'
 import { saveSources } from './sources.ts'
@@ -158,22 +159,6 @@ describe('site describe', () => {
       [`Anna,rare,${cell}`, ...list(50, (row) => `name ${row},flu,${row * row}`)].join('\n'),
       'looks like a row',
     ]),
-    ...[
-      [
-        'a person with several rows',
-        (row: number) => `Anna${'bcdefghijkl'[row >> 2] ?? ''},flu,${row}.5`,
-        'Annab,rare,pending',
-      ],
-      ['a numbered person', (row: number) => `P${row + 1},flu,${row}.5`, 'P0,rare,pending'],
-      ['a word for a missing number', (row: number) => `${row}x${row}x,flu,${row}.5`, 'Anna,rare,unknown'],
-      ['common values', (row: number) => `flu,f,${row}.5`, 'flu,f,pending'],
-      ['only free text', (row: number) => `name ${row},note ${row}`, 'Anna Abel,rare'],
-    ].map(([what, toRow, first]): [string, object, string, string] => [
-      `a first row without numbers, of ${String(what)}`,
-      {},
-      [first, ...list(50, toRow as (row: number) => string)].join('\n'),
-      'looks like a row',
-    ]),
     ['few rows', {}, 'a,b\n1,2', 'fewer than 10 rows'],
     ['a long table', { longForm: { tagColumn: 'a', valueColumn: 'b' } }, VISITS, 'not a long one'],
     ['no such group', { require: { groupBy: ['id'] } }, VISITS, 'lacks a column of the groups'],
@@ -181,9 +166,44 @@ describe('site describe', () => {
     await expect(run(rules, {}, csv)).rejects.toThrow(message)
   })
 
-  it('accepts a name that is also a common value of its column', async () => {
-    const rows = list(60, (row) => `${row % 2 ? 'smoker' : 'non-smoker'},${row}.5`)
-    expect((await run({}, {}, ['smoker,kg', ...rows].join('\n'))).columns).toHaveLength(2)
+  it.each([
+    ['Annab,rare,pending', (row: number) => `Anna${'bcdefghijklmn'[row >> 2]},flu,${row}.5`],
+    ['P0,rare,pending', (row: number) => `P${row + 1},flu,${row}.5`],
+    ['Anna,rare,unknown', (row: number) => `${row}x${row}x,flu,${row}.5`],
+    ['Anna,F,rare,refused', (row: number) => `name ${row},F,flu,${row}.5`],
+    ['Anna Abel,rare', (row: number) => `name ${row},flu`],
+    ['Anna Abel,rare', (row: number) => `name ${row >> 2},flu`],
+  ])('withholds the names if the first line may be the row %s', async (first, toRow) => {
+    const csv = [first, ...list(50, toRow)].join('\n')
+    const { text, notes } = await run({}, {}, csv)
+    expect(text).not.toMatch(/Anna|P0|name: rare/)
+    expect(notes).toContainEqual(expect.stringContaining("withheld the columns' names"))
+    expect((await run({}, { group: ['none'] }, csv)).text).toContain('name: rare')
+  })
+
+  it('withholds the names if the equal rows of the first person look like a repeated header', async () => {
+    const rows = list(600, (row) =>
+      row < 40 ? 'Anna,Abel,hiv' : `first${'abcdefghijklmno'[Math.floor(row / 40)]},last,flu`,
+    )
+    expect((await run({}, {}, rows.join('\n'))).text).not.toMatch(/Anna|Abel|hiv/)
+  })
+
+  it('takes a line above three columns of categories for their names', async () => {
+    const { columns } = await run({}, {}, ['cap,odor,class', ...list(50, () => 'x,y,z')].join('\n'))
+    expect(columns?.map(({ name }) => name)).toEqual(['cap', 'odor', 'class'])
+  })
+
+  it('finds people who are named only in their first row', async () => {
+    const rows = list(800, (row) => `${row % 40 ? '' : `K${row}`},${row < 40 ? 'hiv' : 'flu'},${row % 2}`)
+    const { columns } = await run({}, {}, ['ref,diagnosis,y', ...rows].join('\n'))
+    expect(columns?.[1]?.values).toEqual({ flu: 1 })
+  })
+
+  it('counts the people of the whole file if it keeps only the first rows', () => {
+    const all = list(600, (row) => `K${Math.floor(row / 40)}`)
+    const columns = new Map([['ref', { ...toCells(all), first: all.slice(0, 360) }]])
+    const rows = [...Array(360).keys()]
+    expect(new Candidates({ rows: 600, columns }, 10, Boolean).areCommon([{ rows }])).toBe(false)
   })
 
   it('says what it has withheld because nobody has named the person', async () => {

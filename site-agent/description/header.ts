@@ -4,12 +4,14 @@ import type { Cells, ColumnTable } from '#data-readers/cells/table.ts'
 import { MismatchError } from '#data-readers/table/errors.ts'
 import { parseNumber } from '#data-readers/table/parse-cell.ts'
 import { isNoId } from '#data-readers/table/row-keys.ts'
-import { sumBy } from '#util/sum.ts'
+import { sum } from '#util/sum.ts'
 import type { ColumnDescription } from './format.ts'
 import { TIME } from './summarize.ts'
 
 /** A number, with or without a unit, or a cell that stands for none. */
 const LIKE_CELL = /^[-+<>≤≥]?\s?\d[\d.,/]*\s?[^\d\s_]{0,4}$|^(?:n\/?a|nan|null|[-?.]+)$/i
+/** A row may have a unique value in one or two columns whose values repeat, such as a name and a diagnosis. */
+const MIN_REPEATING = 3
 const NO_HEADER =
   "its first line looks like a row or a title, which must not be passed on. In the policy, list the names in the header as the data set's columns, or name the columns of a file without a header in csv.header"
 
@@ -27,28 +29,30 @@ export async function checkHeader(path: string, options: ReadOptions): Promise<b
   return true
 }
 
-/** Throws unless the names differ from the cells below them in a way that a row would not. */
-export function checkNames(table: ColumnTable, columns: readonly ColumnDescription[]): void {
-  const summaries = new Map(columns.map((column) => [column.name, column]))
-  const signs = [...table.columns].map(([name, cells]) => judgeName(name, cells, summaries.get(name)))
-  const count = (sign: Sign): number => sumBy(signs, (each) => Number(each === sign))
-  const isRow =
-    count('cell') > 0 || count('commonValue') > count('aboveNumbers') || count('unknown') === signs.length
-  if (table.hasUnitLine ?? isRow) throw new Error(NO_HEADER)
+/** Throws if the names are like cells. A word above numbers is a name. Without numbers, a name must not occur below itself. */
+export function checkNames(
+  { columns: all, hasUnitLine }: ColumnTable,
+  columns: readonly ColumnDescription[],
+): void {
+  const hasNumbers = columns.some(({ type }) => type === 'Number')
+  const isRow = [...all].some(([name, { counts }]) => isLikeCell(name) || (!hasNumbers && counts.has(name)))
+  if (hasUnitLine ?? isRow) throw new Error(NO_HEADER)
 }
 
-/** A name may well be one of its column's common values, as smoker is beside non-smoker. */
-type Sign = 'cell' | 'commonValue' | 'aboveNumbers' | 'name' | 'unknown'
-
-function judgeName(name: string, cells: Cells, summary: ColumnDescription | undefined): Sign {
-  if (name === '') return 'unknown'
-  if (isLikeCell(name)) return 'cell'
-  const { type = 'Text', values = {} } = summary ?? {}
-  if (Object.hasOwn(values, name)) return 'commonValue'
-  if (cells.counts.has(name) || isNumberedLike(name, cells)) return 'cell'
-  if (type === 'Number') return isNoId(name) ? 'cell' : 'aboveNumbers'
-  // Where values seldom repeat, a row's own value would not occur again either.
-  return type === 'Text' && 2 * cells.counts.size > sumBy(cells.counts.values(), Number) ? 'unknown' : 'name'
+/** Whether the names differ from the cells below them in a way that even a rare person's row would not. */
+export function areSurelyNames(
+  { columns: all, repeatsHeader }: ColumnTable,
+  columns: readonly ColumnDescription[],
+): boolean {
+  const named = [...all].filter(([name]) => name !== '')
+  if (named.some(([name, cells]) => cells.counts.has(name) || isNumberedLike(name, cells))) return false
+  const typed = columns.filter(({ type }) => ['Number', 'Time', 'Identifier'].includes(type))
+  const words = typed.filter(({ name }) => !isNoId(name)).length
+  // The reader has dropped the lines that equal the first one, which may be the other rows of its person.
+  if (repeatsHeader) return words > 1
+  if (words > 0) return true
+  const repeating = named.filter(([, { counts }]) => 2 * counts.size <= sum(counts.values()))
+  return repeating.length >= MIN_REPEATING
 }
 
 const isLikeCell = (name: string): boolean =>

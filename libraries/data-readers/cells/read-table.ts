@@ -116,7 +116,9 @@ export async function readTable({ path, isDirectory }: Source, options: ReadOpti
   }
   if (!whole) throw new Error(`${path}: it has no rows`)
   const hasUnitLine = parts.some(({ skipped }) => skipped?.units)
-  return { ...whole, notes: describeOmissions(path, parts, whole), ...(hasUnitLine && { hasUnitLine }) }
+  const repeatsHeader = parts.some(({ skipped }) => skipped?.repeatedHeader)
+  const signs = { ...(hasUnitLine && { hasUnitLine }), ...(repeatsHeader && { repeatsHeader }) }
+  return { ...whole, notes: describeOmissions(path, parts, whole), ...signs }
 }
 
 /** Returns a few lines of a CSV file or a sheet, from line number `first` on. A line with other cells is skipped. */

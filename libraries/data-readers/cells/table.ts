@@ -19,6 +19,8 @@ export interface ColumnTable {
   readonly notes?: readonly string[]
   /** Whether a line below the header was taken for units. */
   readonly hasUnitLine?: boolean
+  /** Whether lines that equal the header were dropped. */
+  readonly repeatsHeader?: boolean
   /** Whether reading stopped before the end. */
   readonly isPartial?: boolean
   /** The delimiter of a CSV file, which decides how 1.234 is read. */

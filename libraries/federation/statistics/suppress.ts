@@ -16,19 +16,13 @@ const MAX_OUTLIERS = 9
 /**
  * Sets counts below `floor` to 0. The total is known, so the suppressed sum must not be below `floor` either: it is
  * filled up from the largest count. An observer learns only that at most `floor` rows are in small cells.
- * @param people which cells have too few people, and how many rows hide them together
  */
-export function suppressSmallCounts(
-  counts: readonly number[],
-  floor: number,
-  people?: { readonly isSmall: (cell: number) => boolean; readonly enoughRows: number },
-): number[] {
-  const kept = counts.map((count, cell) => (count < floor || people?.isSmall(cell) ? 0 : count))
+export function suppressSmallCounts(counts: readonly number[], floor: number): number[] {
+  const kept = counts.map((count) => (count < floor ? 0 : count))
   const suppressed = sum(counts) - sum(kept)
-  const needed = Math.max(floor, people?.enoughRows ?? 0)
-  if (suppressed === 0 || suppressed >= needed) return kept
+  if (suppressed === 0 || suppressed >= floor) return kept
   const largest = Math.max(...kept)
-  const rest = largest - (needed - suppressed)
+  const rest = largest - (floor - suppressed)
   return kept.with(kept.indexOf(largest), rest < floor ? 0 : rest)
 }
 
