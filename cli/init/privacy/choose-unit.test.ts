@@ -97,6 +97,12 @@ it.each<[string, Columns, Shape, string[]]>([
     { patients: 40, stays: () => 15 },
     ['age', 'sex'],
   ],
+  [
+    'a dozen stays with attributes of their own',
+    { s: stay, p: patient, age, los: (row) => draw(8, row.stay, 9), bed: (row) => draw(9, row.stay, 7) },
+    { patients: 60, stays: () => 12 },
+    ['age', 'los', 'bed'],
+  ],
   ['few patients', { admission_id: stay, p: patient }, { patients: 8 }, []],
   ['a number for each row', { v: (row) => FORMS.scattered(row.row), p: patient }, { rows: 1 }, []],
   ['a counter of visits', { visit_id: (row) => row.visit, p: patient }, {}, []],
@@ -120,6 +126,11 @@ it.each<[string, Columns, Shape, string[]]>([
     inputs,
     output: expect.stringMatching(/protects each "p".*--group COLUMN/) as string,
   })
+})
+
+it('keeps a named patient with attributes, although only a few share a doctor', () => {
+  const columns = { d: (row: Row) => `D${Math.floor(row.patient / 4)}`, patient_id: patient, age, sex }
+  expect(propose(columns)).toMatchObject({ unit: 'patient_id', inputs: ['age', 'sex'] })
 })
 
 it('names a nearly unique weight as a rival, and takes it as an input once --group settles the doubt', () => {

@@ -6,8 +6,11 @@ import { formatNames, type Profile } from '../tables/profile.ts'
 import { MANY_SUBJECTS } from '../tables/subjects.ts'
 import { findIdentifiers, type Identifier, staysEqual } from './identifiers.ts'
 
-/** A patient has at most this many stays on average, and a doctor or a ward has more patients. */
-const MAX_INNER_UNITS = 8
+/**
+ * A patient has at most this many stays on average, and a doctor or a ward has more patients. An attribute such as the
+ * age makes a patient likelier, and a unit that is too large only protects more.
+ */
+const MAX_INNER_UNITS = { bare: 8, described: 16 }
 /** With fewer inner units on average, a column may be a weight or a birth date that some patients share by chance. */
 const MIN_INNER_UNITS = 1.15
 /** Every pair of candidates is compared. */
@@ -73,10 +76,14 @@ function replaces(outer: Identifier, inner: Identifier): boolean {
 
 /** Whether `outer` is a ward or a doctor. A patient may also have many visits, but then most attributes are the patient's. */
 function isCrowd(outer: Identifier, inner: Identifier, all: readonly Identifier[]): boolean {
-  if (inner.units <= MAX_INNER_UNITS * outer.units || !contains(outer, inner)) return false
-  if (all.some((middle) => contains(outer, middle) && contains(middle, inner))) return false
+  if (!contains(outer, inner)) return false
   // The outer column itself is one of the inner column's attributes.
   const own = inner.attributes - outer.attributes - 1
+  // Even a few people with attributes of their own share a doctor or a postal code.
+  if (inner.isPerson && !outer.isPerson && own > outer.attributes) return true
+  const most = outer.attributes > 0 ? MAX_INNER_UNITS.described : MAX_INNER_UNITS.bare
+  if (inner.units <= most * outer.units) return false
+  if (all.some((middle) => contains(outer, middle) && contains(middle, inner))) return false
   if (outer.isPerson !== inner.isPerson) return inner.isPerson || (outer.attributes === 0 && own > 0)
   return outer.attributes <= Math.max(own, 1)
 }
