@@ -16,6 +16,7 @@ export interface AppFiles {
 }
 
 const PROJECT_FILE = 'pyproject.toml'
+const ESSENTIALS = [PROJECT_FILE, '__init__.py']
 /** JSON, text files and notebooks are missing on purpose, because they often hold data. */
 const CODE_OR_SETTINGS =
   /\.(pyi?|sh|toml|ya?ml|cfg|ini)$|^(README|LICENSE)(\.(md|rst|txt))?$|^requirements.*\.txt$/
@@ -47,7 +48,9 @@ export function listAppFiles(app: string, omitted: readonly string[]): AppFiles 
     })
   }
   // A file that lists the whole app, such as `*` in a repository of dotfiles, says nothing about the app's parts.
-  const outer = readOuterGitignores(root).filter((file) => !matchEntries(root, [file])(PROJECT_FILE, false))
+  const outer = readOuterGitignores(root).filter(
+    (file) => !ESSENTIALS.every((name) => matchEntries(root, [file])(name, false)),
+  )
   return { root, copied: list('', outer), ignored, links }
 }
 

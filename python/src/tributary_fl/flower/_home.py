@@ -51,7 +51,7 @@ def _copy_on_open(event: str, arguments: tuple[Any, ...]) -> None:
     """Supplies the user's directory when Python code opens a file in it, and a copy of the file for reading."""
     if event != "open" or isinstance(arguments[0], int):
         return
-    path = os.fsdecode(arguments[0])
+    path = os.path.abspath(os.fsdecode(arguments[0]))
     original = to_original(path)
     if original == path or os.path.lexists(path) or not os.path.isdir(os.path.dirname(original)):
         return
