@@ -40,7 +40,7 @@ const TAIL = { fraction: 0.2, kind: HoldoutSplit.TAIL, seed: 1 }
 async function review(rules: object, spec: object = {}, data: object = {}, terms: object = {}) {
   const assignment = anAssignment(spec, { data: { ...VISITS_DATA, ...data }, ...terms })
   const trainers = { mine: { command: ['t'], datasets: ['visits'] } }
-  const facts = toFacts(assignment, { ...rules, path }, { trainers })
+  const facts = toFacts(assignment, { path, ...rules }, { trainers })
   checkRules(facts.policy, facts.proposal)
   return { ...facts, files: await locateDataset(facts.dataset, facts.proposal) }
 }
@@ -144,15 +144,35 @@ describe('the read', () => {
     await expect(read({ where })).rejects.toThrow('require.minCount')
   })
 
+  it.each([
+    [
+      'one.jsonl',
+      (id: number) =>
+        JSON.stringify({ patient: `P${id}`, rare: String(id === 7), age: 1, dose: 1, outcome: 'ill' }),
+    ],
+    [
+      'one.csv',
+      (id: number) =>
+        id === 0 ? 'patient,rare,age,dose,outcome' : `${id === 7 ? 'NULL' : id},${id === 7},1,1,ill`,
+    ],
+  ])('fails if where leaves out one person of %s', async (name, toLine) => {
+    const lines = Array.from({ length: 1000 }, (_, row) => toLine(row && 1 + (row % 40)))
+    await writeFile(join(dir, name), [...lines, ''].join('\n'))
+    const rules = { ...PERSON, path: join(dir, name) }
+    await expect(read({ where: { rare: ['false'] } }, rules)).rejects.toThrow('require.minCount')
+    expect((await read({ where: { rare: ['false', 'true'] } }, rules)).rows).toBeGreaterThan(990)
+  })
+
   it('accepts a filter that keeps and leaves out enough people', async () => {
     expect(new Set((await read({ where: { ward: ['b'] } })).people).size).toBe(18)
   })
 
-  it.each([{}, { columns: [{ name: 'age', scale: 2 }] }])(
+  it.each([{}, { columns: [{ name: 'age', scale: 2 }] }, { groupBy: ['ward'] }])(
     'keeps the order of the rows with %j',
     async (data) => {
       const { features, groups } = await read(data)
-      expect([features, groups]).toEqual([(await read(data, {})).features, undefined])
+      const plain = await read(data, {})
+      expect({ features, groups }).toEqual({ features: plain.features, groups: plain.groups })
     },
   )
 
@@ -189,6 +209,20 @@ describe('the floors', () => {
     expect((await survey(33)).samples).toBe(0)
   })
 
+  it("round the survey's moments if they would give one person's value", async () => {
+    const data = await read({ featureColumns: ['age', 'rare'], featureCategories: { rare: ['n', 'y'] } })
+    const { columns } = await toSampleSet(data).summarize(TAIL, { minimum: 10, columns: 2 })
+    expect(columns.map(({ coarse }) => coarse)).toEqual([undefined, true])
+  })
+
+  it('hide only the rows of enough people beside a rare category', () => {
+    const ids = Array.from({ length: 1012 }, (_, id) => Array<number>(id < 9 ? 300 : 1).fill(id)).flat()
+    const getColumn = () => Float32Array.from(ids, (id) => (id < 512 ? 0 : id < 1009 ? 1 : 2))
+    const request = StatisticsRequest.parse({ columns: [{ name: 'a', categories: ['x', 'y'] }] })
+    const counts = countColumns(request, { rows: ids.length, people: Float64Array.from(ids), getColumn }, 10)
+    expect(decodeCounts(request, counts).groups[0]?.[0]?.cells).toEqual([2700 + 503 - 7, 497, 0])
+  })
+
   /** The first person has 500 rows, and the others have 2 each. */
   const people = Float64Array.from({ length: 600 }, (_, row) => (row < 500 ? 0 : (row - 498) >> 1))
   const toClasses = (last: number) =>
@@ -203,10 +237,30 @@ describe('the floors', () => {
       Float32Array.from(people, (id) => (id === 0 ? 1e4 : 1)),
       false,
     ],
+    [
+      'one heavy row among light ones',
+      toClasses(10),
+      Float32Array.from(people, (id, row) => (id > 0 ? 1 : row > 0 ? 1e-3 : 500)),
+      false,
+    ],
   ])('decide on training with %s', async (_, labels, weights, isEnough) => {
     const manifest = { label: { type: 'int32', shape: [1] }, loss: { type: 'SoftmaxCrossEntropy' } }
     const source = { count: people.length, labels, weights, people, fill: () => undefined }
     expect(await hasTrainingSamples(10, source, manifest as unknown as TrainingManifest)).toBe(isEnough)
+  })
+
+  it.each([9, 10])('decide on an output that %i people have once', async (last) => {
+    const manifest = {
+      input: { shape: [1, 1] },
+      label: { type: 'float32', shape: [1, 2], ignores: true },
+      loss: {},
+      batchSize: 1,
+    }
+    const labels = Float32Array.from(
+      [...people].flatMap((id, row) => [1, id > 0 && id <= last && (last === 9 || row % 2) ? 1 : NaN]),
+    )
+    const source = { count: people.length, labels, people, fill: () => undefined }
+    expect(await hasTrainingSamples(10, source, manifest as unknown as TrainingManifest)).toBe(last === 10)
   })
 
   it.each([9, 10])('decide on the class counts of %i people', (last) => {
@@ -214,7 +268,7 @@ describe('the floors', () => {
     const accumulator = new StatisticsAccumulator(
       target,
       { metrics: ['macroF1'], minimumSamples: 10 },
-      { count: 10, people },
+      { count: 10, people: { ids: people, count: 10 } },
     )
     for (const first of [0, 300]) {
       const labels = toClasses(last).subarray(first, first + 300)

@@ -1,13 +1,17 @@
 // Counts the samples that a loss or an update really comes from.
 import type { LabeledSource } from '#data-readers/sample-set.ts'
 import { raiseFloor } from '#federation/statistics/held-floor.ts'
-import { averageByPerson, PeopleTally } from '#federation/statistics/people.ts'
+import { averageByPerson, Tally } from '#federation/statistics/people.ts'
 import { sum, sumBy } from '#util/sum.ts'
 import type { TrainingManifest } from '#training/index.ts'
 import { getSampleWeight, getTrainingWeight } from '#training/runtime/sample-weights.ts'
 import { newBatch } from '#training/runtime/samples.ts'
 import type { EvaluateJob, ModelFiles } from '../jobs.ts'
 import { getEvaluationMinimum } from '../privacy/min-count.ts'
+
+function createTally(minimum: number, { count, readingRows, people }: LabeledSource): Tally {
+  return new Tally(raiseFloor(minimum, { count, readingRows }), people && { ids: people, count: minimum })
+}
 
 /** Samples without a label that counts are left out, and repeats of a held reading or of a person count once. */
 export async function hasSamples(
@@ -16,18 +20,18 @@ export async function hasSamples(
   manifest: TrainingManifest,
 ): Promise<boolean> {
   const { count, labels } = source
-  let missing = raiseFloor(minimum, source)
-  if (!manifest.label.ignores) return count >= missing
+  if (!manifest.label.ignores) return count >= raiseFloor(minimum, source)
+  const labeled = createTally(minimum, source)
   const { x, y } = newBatch(manifest, 1)
-  for (let index = 0; index < count && missing > 0; index++) {
+  for (let index = 0; index < count && !labeled.isEnough(0); index++) {
     // A source of masks does not hold its labels.
     if (!labels) await source.fill(Uint32Array.of(index), { x, y })
     const weight = labels
       ? getSampleWeight({ y: labels, count }, index, manifest)
       : getSampleWeight({ y, count: 1 }, 0, manifest)
-    if (weight > 0) missing -= 1
+    if (weight > 0) labeled.add(0, index)
   }
-  return missing <= 0
+  return labeled.isEnough(0)
 }
 
 /** Whether an output has some labels, but too few. Its own weights, and the errors of all outputs, would reveal them. */
@@ -36,22 +40,30 @@ export function hasSparseOutput(
   source: LabeledSource,
   { label }: TrainingManifest,
 ): boolean {
-  const { count, labels, weights } = source
+  const { count, labels, weights, readingRows, people } = source
   // The positions of a sequence of classes share their weights.
   if (!labels || !label.ignores || label.type === 'int32') return false
-  const outputs = Array.from({ length: labels.length / count }, () => ({ size: 0, sum: 0, squares: 0 }))
+  const outputs = Array.from({ length: labels.length / count }, (_, key) => ({
+    key,
+    size: 0,
+    sum: 0,
+    squares: 0,
+  }))
+  const tally = people && createTally(minimum, source)
   let labeled = 0
   for (let sample = 0; sample < count; sample++) {
     const own = outputs.filter((_, output) => !Number.isNaN(labels[sample * outputs.length + output]))
     const weight = weights?.[sample] ?? 1
     if (own.length > 0) labeled += 1
     for (const output of own) {
+      tally?.add(output.key, sample)
       output.size += 1
       output.sum += weight
       output.squares += weight ** 2
     }
   }
-  const floor = raiseFloor(minimum, source)
+  if (tally?.hasSmall) return true
+  const floor = raiseFloor(minimum, { count, readingRows })
   // Weights are evened out among all labeled samples, which does not hide a heavy one among only some of them.
   return outputs.some(
     ({ size, sum: total, squares }) =>
@@ -61,11 +73,11 @@ export function hasSparseOutput(
 
 /** Whether a class has some samples, but too few. The change of that class's weights is about the sum of their inputs. */
 function hasSmallClass(minimum: number, source: LabeledSource, { label, loss }: TrainingManifest): boolean {
-  const { count, labels, readingRows, people } = source
+  const { count, labels } = source
   const isYesNo = loss.type === 'BinaryCrossEntropy'
   if (!labels || (!isYesNo && label.type !== 'int32')) return false
   const width = labels.length / count
-  const sizes = new PeopleTally(raiseFloor(minimum, { count, readingRows }), people)
+  const sizes = createTally(minimum, source)
   for (let first = 0; first < labels.length; first += width) {
     const row = Array.from(labels.subarray(first, first + width))
     // Each yes/no label has two classes of its own. A sequence counts once in each class that it contains.
@@ -75,6 +87,9 @@ function hasSmallClass(minimum: number, source: LabeledSource, { label, loss }: 
   return sizes.hasSmall
 }
 
+const getKishSize = (weights: Float32Array | Float64Array): number =>
+  sum(weights) ** 2 / sumBy(weights, (weight) => weight ** 2)
+
 /** Weights of samples or classes can let a few rows decide an update. Kish's effective size shows that. */
 export async function hasTrainingSamples(
   minimum: number,
@@ -82,13 +97,14 @@ export async function hasTrainingSamples(
   manifest: TrainingManifest,
 ): Promise<boolean> {
   const { count, labels: y, weights: own, people } = source
-  const ofSamples = y
+  const weights = y
     ? new Float64Array(count).map((_, row) => getTrainingWeight({ y, count, weights: own }, row, manifest))
     : own
-  const weights = ofSamples && people ? averageByPerson(ofSamples, people) : ofSamples
-  const effective = weights ? sum(weights) ** 2 / sumBy(weights, (weight) => weight ** 2) : count
+  const sizes = weights
+    ? [weights, ...(people ? [averageByPerson(weights, people)] : [])].map(getKishSize)
+    : [count]
   // It is NaN if all weights are 0.
-  if (!(Math.round(effective) >= minimum)) return false
+  if (!(Math.round(Math.min(...sizes)) >= minimum)) return false
   if (hasSparseOutput(minimum, source, manifest) || hasSmallClass(minimum, source, manifest)) return false
   return await hasSamples(minimum, source, manifest)
 }

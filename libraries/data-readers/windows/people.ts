@@ -1,5 +1,6 @@
 // A site's owner can name the column of the person. It is read as a further group, so that no sample mixes people.
 import { sumBy } from '#util/sum.ts'
+import { KeyColumn } from '../table/key-column.ts'
 import { isNoId, type RowKeySettings } from '../table/row-keys.ts'
 import type { DataSource, RawTable, SourceSettings } from './data-source.ts'
 import { hashGroupIds } from './group-spelling.ts'
@@ -30,15 +31,20 @@ export function identifyPeople({ settings }: RawTable): Float64Array | undefined
   return hashGroupIds(groupNumbers.listGroupCells(groupBy).map(toPerson))
 }
 
-/** Single rows then keep their order, so that naming the person changes no split. */
-export function onlyCountsPeople({
-  personIds,
-  groupBy,
-  window,
-  ahead,
-}: GroupIds &
-  Settings & { readonly window?: object | undefined; readonly ahead?: number | undefined }): boolean {
-  return personIds !== undefined && !groupBy && !window && !ahead
+/** Single rows are ordered only by the data set's own groups, so that naming the person changes no split. */
+export function getOrderingGroups(
+  groups: Uint32Array | undefined,
+  {
+    personIds,
+    groupIds,
+    window,
+    ahead,
+  }: GroupIds & { window?: object | undefined; ahead?: number | undefined },
+): Uint32Array | undefined {
+  if (!personIds || (window ?? ahead)) return groups
+  if (!groupIds) return undefined
+  const firsts = new Map(Array.from(groupIds, (id, group) => [id, group] as const).reverse())
+  return groups?.map((group) => firsts.get(groupIds[group] as number) as number)
 }
 
 /** @param numbers the group number of each sample */
@@ -52,9 +58,15 @@ export function identifyRows(
   return { ...(groupIds && { groups: lookUp(groupIds) }), ...(personIds && { people: lookUp(personIds) }) }
 }
 
-/** Counts the people of whom `where` leaves out a row. No other cell of such a row is parsed, so this reads the ids again. */
-export async function countFilteredPeople(source: DataSource, settings: SourceSettings): Promise<number> {
-  const { person: groupBy, person, csv, sqlite, sheet, rename, onlyFiles, lastRow, grows } = settings
+/**
+ * Counts the people of whom `where` keeps a row, and those of whom it leaves one out. No other cell of such a row is
+ * parsed, so this reads the ids again.
+ */
+export async function countFilteredPeople(
+  source: DataSource,
+  settings: SourceSettings,
+): Promise<{ kept: number; filtered: number }> {
+  const { person = [], csv, sqlite, sheet, rename, onlyFiles, lastRow, grows } = settings
   const layout = {
     csv,
     sqlite,
@@ -66,13 +78,22 @@ export async function countFilteredPeople(source: DataSource, settings: SourceSe
     featureColumns: [],
     labelColumns: [],
   }
+  // Under a protected unit, no cell makes the read fail. A JSON object is a row only if it has a value besides its group.
+  const extraKeys = person.map(
+    (name) =>
+      new KeyColumn(
+        name,
+        () => 0,
+        () => ({ what: '', remedies: [] }),
+      ),
+  )
+  const ids = { groupBy: person, person, extraKeys, independentRows: true, protectedUnit: {} }
   const listRows = async (where?: SourceSettings['where']) => {
-    // Under a protected unit, no row without an id makes the read fail.
-    const unit = { independentRows: true, protectedUnit: { groupBy } }
-    const raw = await source.read({ ...layout, ...unit, groupBy, person, where })
-    const ids = identifyPeople(raw)
-    return Map.groupBy(raw.table.groups ?? [], (group) => ids?.[group])
+    const raw = await source.read({ ...layout, ...ids, where })
+    const people = identifyPeople(raw)
+    return Map.groupBy(raw.table.groups ?? [], (group) => people?.[group])
   }
   const kept = await listRows(settings.where)
-  return sumBy(await listRows(), ([id, rows]) => Number(rows.length > (kept.get(id)?.length ?? 0)))
+  const filtered = sumBy(await listRows(), ([id, rows]) => Number(rows.length > (kept.get(id)?.length ?? 0)))
+  return { kept: kept.size, filtered }
 }

@@ -16,7 +16,7 @@ import { keepsRowsApart, type ProtectedUnit } from '../table/row-keys.ts'
 import { withReport } from '../table/report.ts'
 import { checkWeights, isUsableWeight } from '../table/weights.ts'
 import { type RowOrder, sortRows } from './row-order.ts'
-import { type GroupIds, identifyRows, onlyCountsPeople } from './people.ts'
+import { type GroupIds, getOrderingGroups, identifyRows } from './people.ts'
 import { checkSize } from './size-limit.ts'
 import { dropIncomplete, dropUnlabeled } from './drop-incomplete.ts'
 import { type HeldValues, traceHeldValues } from './held-values.ts'
@@ -44,7 +44,6 @@ export interface SampleSettings extends LabelEncoding, GroupIds {
   readonly featureColumns?: readonly string[] | undefined
   readonly optionalColumns?: readonly string[] | undefined
   readonly weightColumn?: string | undefined
-  readonly groupBy?: readonly string[] | undefined
   readonly independentRows?: boolean | undefined
   readonly protectedUnit?: ProtectedUnit | undefined
   /** Whether a random split holds out whole groups. */
@@ -149,14 +148,14 @@ function gatherSamples(table: Rows, settings: SampleSettings, delayedLabels?: De
 /** Whether each row already is a sample, in file order. */
 function areSamples({ rows, times, groups }: Rows, settings: SampleSettings): boolean {
   const { window, ahead, mayLackValues, protectedUnit } = settings
-  const ordered = groups && !onlyCountsPeople(settings)
+  const ordered = getOrderingGroups(groups, settings)
   return (rows === 0 && !protectedUnit) || ![times, ordered, window, ahead, mayLackValues].some(Boolean)
 }
 
 /** Without times, groups are interleaved by row number, so one row would shift all later rows of its group. */
 function orderRows({ rows, times, groups }: Rows, settings: SampleSettings): RowOrder {
-  const usesGroups = groups && !keepsRowsApart(settings) && !onlyCountsPeople(settings)
-  return sortRows(rows, { ...(times && { times }), ...(usesGroups && { groups }) })
+  const ordering = keepsRowsApart(settings) ? undefined : getOrderingGroups(groups, settings)
+  return sortRows(rows, { ...(times && { times }), ...(ordering && { groups: ordering }) })
 }
 
 function noteShortGroups({ order: { ends }, form: { rows, ahead } }: WindowSet): string[] {

@@ -93,10 +93,10 @@ async function checkKept(source: DataSource, raw: RawTable, settings: SeriesSett
   const { where, protectedUnit, minFilteredRows: minimum } = settings
   if (!where || protectedUnit) return
   checkFiltered(countKept(raw), raw.table.skipped, minimum)
-  const ids = identifyPeople(raw)
-  if (!ids || minimum === undefined) return
-  const kept = new Set(Array.from(raw.table.groups ?? [], (group) => ids[group])).size
-  checkFiltered(kept, { filtered: await countFilteredPeople(source, settings) }, minimum)
+  if (!settings.person || minimum === undefined) return
+  const { kept, filtered } = await countFilteredPeople(source, settings)
+  // Rows without an id belong to somebody too.
+  checkFiltered(kept, { filtered: filtered || Math.sign(raw.table.skipped?.filtered ?? 0) }, minimum)
 }
 
 function countKept({ table, settings }: RawTable): number {

@@ -89,5 +89,8 @@ function withRaisedFloor(
 /** People are counted one by one, so they do not raise the count. */
 function raiseMinCount({ minCount = 0, samples }: StatisticsRequest): MinCount {
   const { count, readingRows, people } = samples
-  return { count: raiseFloor(minCount, { count, readingRows }), people }
+  return {
+    count: raiseFloor(minCount, { count, readingRows }),
+    people: people && { ids: people, count: minCount },
+  }
 }

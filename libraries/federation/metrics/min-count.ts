@@ -1,12 +1,13 @@
 // What a site with `require.minCount` sends of each statistic. The type demands a rule for every statistic.
-import { type People, PeopleTally } from '../statistics/people.ts'
+import { type PeopleFloor, Tally } from '../statistics/people.ts'
 import type { StatisticName, Target } from './metric.ts'
 import type { Collector } from './statistics/statistic.ts'
 
 export interface MinCount {
+  /** It is higher if readings are held. */
   readonly count: number
   /** In the order in which the samples are added. */
-  readonly people?: People | undefined
+  readonly people?: PeopleFloor | undefined
 }
 
 type Rule = (collector: Collector, target: Target, minimum: MinCount) => Collector | undefined
@@ -26,7 +27,7 @@ function withoutSmallClasses(
   { kind, size }: Target,
   { count, people }: MinCount,
 ): Collector {
-  const sizes = { labels: new PeopleTally(count, people), predicted: new PeopleTally(count, people) }
+  const sizes = { labels: new Tally(count, people), predicted: new Tally(count, people) }
   let added = 0
   // Each yes/no label has two classes of its own.
   const getOffset = (at: number): number => (kind === 'Labels' ? 2 * (at % size) : 0)

@@ -2,7 +2,7 @@
 import { sum, sumBy } from '#util/sum.ts'
 import type { Statistics } from '../wire/generated/tributary.ts'
 import { raiseFloor } from './held-floor.ts'
-import { averageByPerson, type People, PeopleTally } from './people.ts'
+import { averageByPerson, findVisibleRows, type People } from './people.ts'
 import {
   type ColumnCounts,
   type RequestedColumn,
@@ -68,11 +68,11 @@ function listGroupRows(request: StatisticsRequest, source: ColumnSource, floor: 
     const key = keys?.[row] ?? 0
     return members[key] ? key : members.length - 1
   })
-  for (const [row, group] of places.entries()) members[group]?.push(row)
+  const isShown = findVisibleRows(places, source.people, floor)
+  for (const [row, group] of places.entries()) if (isShown(row)) members[group]?.push(row)
   const sizes = suppressSmallCounts(
     members.map(({ length }) => length),
     floor,
-    source.people && findSmallCells(places, source.people, floor),
   )
   return members.map((rows, group) => rows.slice(0, sizes[group]))
 }
@@ -87,9 +87,9 @@ function countColumn(column: RequestedColumn, all: Values, floors: Floors): Colu
   const { values } = own
   const places = findCells(column, values)
   const cells = new Array<number>(countCells(column)).fill(0)
-  for (const cell of places) cells[cell] = (cells[cell] ?? 0) + 1
-  const people = own.people && findSmallCells(places, own.people, floors.people)
-  const isVisible = (cell: number): boolean => (cells[cell] ?? 0) >= floors.rows && !people?.isSmall(cell)
+  const isShown = findVisibleRows(places, own.people, floors.people)
+  for (const [row, cell] of places.entries()) if (isShown(row)) cells[cell] = (cells[cell] ?? 0) + 1
+  const isVisible = (cell: number): boolean => (cells[cell] ?? 0) >= floors.rows
   const hasMoments =
     !column.categories &&
     !reveals(own, floors, listLocated(column, values, isVisible)) &&
@@ -98,19 +98,7 @@ function countColumn(column: RequestedColumn, all: Values, floors: Floors): Colu
     count: values.length,
     missing: all.values.length - values.length,
     ...(hasMoments ? computeMoments(values) : { summed: 0, mean: 0, squares: 0 }),
-    cells: suppressSmallCounts(cells, floors.rows, people),
-  }
-}
-
-/** @param places each row's cell */
-function findSmallCells(places: Uint32Array, people: People, floor: number) {
-  const tally = new PeopleTally(floor, people)
-  for (const [row, cell] of places.entries()) tally.add(cell, row)
-  const isSmall = (cell: number): boolean => !tally.isEnough(cell)
-  const hidden = new Set(people.filter((_, row) => isSmall(places[row] as number)))
-  return {
-    isSmall,
-    enoughRows: hidden.size >= floor ? 0 : raiseFloor(floor, { count: people.length, people }),
+    cells: suppressSmallCounts(cells, floors.rows),
   }
 }
 

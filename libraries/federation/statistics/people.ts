@@ -3,29 +3,37 @@
 /** The id of each sample's person. */
 export type People = Float64Array
 
-/** Counts the different people of each key, such as a class, up to a floor. Without people, it counts samples. */
-export class PeopleTally {
-  readonly #floor: number
-  readonly #people: People | undefined
-  readonly #found = new Map<number, Set<number>>()
+export interface PeopleFloor {
+  readonly ids: People
+  readonly count: number
+}
 
-  constructor(floor: number, people: People | undefined) {
-    this.#floor = floor
+/** Tells whether each key, such as a class, has enough samples and enough different people. */
+export class Tally {
+  readonly #samples: number
+  readonly #people: PeopleFloor | undefined
+  readonly #found = new Map<number, { samples: number; readonly people: Set<number | undefined> }>()
+
+  constructor(samples: number, people: PeopleFloor | undefined) {
+    this.#samples = samples
     this.#people = people
   }
 
   add(key: number, sample: number): void {
-    const own = this.#found.get(key) ?? new Set()
-    if (own.size < this.#floor) this.#found.set(key, own.add(this.#people?.[sample] ?? sample))
+    const own = this.#found.get(key) ?? { samples: 0, people: new Set() }
+    this.#found.set(key, own)
+    own.samples += 1
+    if (this.#people && own.people.size < this.#people.count) own.people.add(this.#people.ids[sample])
   }
 
   isEnough(key: number): boolean {
-    return (this.#found.get(key)?.size ?? 0) >= this.#floor
+    const { samples = 0, people } = this.#found.get(key) ?? {}
+    return samples >= this.#samples && (people?.size ?? 0) >= (this.#people?.count ?? 0)
   }
 
   /** Whether some key has samples, but too few. */
   get hasSmall(): boolean {
-    return [...this.#found.values()].some(({ size }) => size < this.#floor)
+    return [...this.#found.keys()].some((key) => !this.isEnough(key))
   }
 }
 
@@ -37,4 +45,31 @@ export function averageByPerson(values: Float32Array | Float64Array, people: Peo
     byPerson.set(person, { total: total + (values[sample] as number), count: count + 1 })
   }
   return Float32Array.from(byPerson.values(), ({ total, count }) => total / count)
+}
+
+/**
+ * Hides the rows of cells with too few people. The total is known, so the hidden rows must have enough people too: the
+ * fullest cell gives up those who have the fewest rows in it.
+ * @param places each row's cell
+ */
+export function findVisibleRows(
+  places: Uint32Array,
+  people: People | undefined,
+  floor: number,
+): (row: number) => boolean {
+  if (!people) return () => true
+  const cells = [...Map.groupBy(places.keys(), (row) => places[row]).values()]
+    .map((rows) => Map.groupBy(rows, (row) => people[row]))
+    .sort((one, other) => other.size - one.size)
+  const small = cells.filter(({ size }) => size < floor)
+  const known = new Set(small.flatMap((cell) => [...cell.keys()]))
+  const hidden = small.flatMap((cell) => [...cell.values()])
+  const [fullest] = cells
+  if (fullest && known.size > 0 && known.size < floor) {
+    const others = [...fullest].flatMap(([person, rows]) => (known.has(person) ? [] : [rows]))
+    const added = others.sort((one, other) => one.length - other.length).slice(0, floor - known.size)
+    for (const rows of fullest.size - added.length < floor ? fullest.values() : added) hidden.push(rows)
+  }
+  const rows = new Set(hidden.flat())
+  return (row) => !rows.has(row)
 }

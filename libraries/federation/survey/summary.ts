@@ -2,7 +2,7 @@
 // minimum sample count and the rule in coarse.ts keep the summary from revealing an individual sample's values.
 import { type Cells, getMagnitude, protectMoments } from './coarse.ts'
 import { type HeldSamples, raiseFloor } from '../statistics/held-floor.ts'
-import { PeopleTally } from '../statistics/people.ts'
+import type { People } from '../statistics/people.ts'
 
 export interface ColumnSummary {
   /** Number of non-missing values. */
@@ -127,20 +127,50 @@ function summarizeColumns(
   for (let sample = 0; sample < count; sample++) addValues(read(sample), places, sample)
   // Use two passes, because the one-pass variance formula loses precision for large values.
   for (let sample = 0; sample < count; sample++) addSquares(read(sample), places)
-  const tally = people && new PeopleTally(minimum, people)
-  for (let sample = 0; tally && sample < count; sample++)
-    for (const [place, value] of read(sample).entries())
-      if (!Number.isNaN(value)) tally.add(columnOf(place), sample)
+  const means = people && averageColumns(people, columns, read, columnOf)
   const positions = Map.groupBy(new Array<number>(source.width).keys(), (place) => source.columnOf(place))
   return sums.map((column, index) => {
-    if ((countsSamples ? column.samples : column.count) < minimum || tally?.isEnough(index) === false)
+    const ofPeople = means?.(index)
+    if (
+      (countsSamples ? column.samples : column.count) < minimum ||
+      (ofPeople && ofPeople.rows.length < minimum)
+    )
       return EMPTY_COLUMN
     const byStep = Map.groupBy(positions.get(index) ?? [], (place) =>
       Math.floor((place * steps) / source.width),
     )
     const parts = [...byStep.values()].map((own) => ({ ...source, places: own }))
     const exact = toColumnSummary(column)
-    return protectMoments(exact, parts, minimum) ?? toSparseSummary(exact)
+    return protectMoments(exact, ofPeople ? [...parts, ofPeople] : parts, minimum) ?? toSparseSummary(exact)
+  })
+}
+
+/** Returns the means of the people who have a value in a column. One person's rows would hide each other as outliers. */
+function averageColumns(
+  people: People,
+  columns: number,
+  read: RowReader['read'],
+  columnOf: SurveyOptions['columnOf'],
+): (column: number) => Cells {
+  const numbers = new Map(Array.from(new Set(people), (id, number) => [id, number]))
+  const totals = new Float64Array(numbers.size * columns)
+  const counts = new Uint32Array(totals.length)
+  for (const [sample, id] of people.entries())
+    for (const [place, value] of read(sample).entries()) {
+      if (Number.isNaN(value)) continue
+      const at = (numbers.get(id) ?? 0) * columns + columnOf(place)
+      totals[at] = (totals[at] as number) + value
+      counts[at] = (counts[at] as number) + 1
+    }
+  const values = new Float32Array(totals.length).map(
+    (_, at) => (totals[at] as number) / (counts[at] as number),
+  )
+  const all = Uint32Array.from(numbers.values())
+  return (column) => ({
+    values,
+    width: columns,
+    places: [column],
+    rows: all.filter((person) => counts[person * columns + column] !== 0),
   })
 }
 

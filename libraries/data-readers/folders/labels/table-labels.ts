@@ -12,7 +12,7 @@ import { quote } from '../../table/diagnosis.ts'
 import { MismatchError, UnreadableError } from '../../table/errors.ts'
 import { KeyColumn } from '../../table/key-column.ts'
 import { noteCutLists, withReport } from '../../table/report.ts'
-import { createGroupTest } from '../../table/row-keys.ts'
+import { createGroupTest, isNoId } from '../../table/row-keys.ts'
 import type { Rows } from '../../table/table.ts'
 import { takeWeights, withWeightColumn } from '../../table/weights.ts'
 import { hashGroupIds } from '../../windows/group-spelling.ts'
@@ -195,7 +195,8 @@ async function readInputColumns(
 /** An empty cell skips its file instead of its row, so that all reads of the table have the same rows. */
 function createGroupIds(configuration: Folder['configuration']): (cell: string) => number {
   const hasGroup = createGroupTest(configuration)
-  return (cell) => (hasGroup(cell) ? (hashGroupIds([[cell]])[0] as number) : NaN)
+  const toId = (cell: string): string[] => (configuration.person && isNoId(cell) ? [] : [cell])
+  return (cell) => (hasGroup(cell) ? (hashGroupIds([toId(cell)])[0] as number) : NaN)
 }
 
 function combineIds(keys: readonly KeyColumn[], rows: number): Float64Array {
