@@ -203,7 +203,7 @@ function listNotes(
 
 /** @param reduced the columns of which the candidates have withheld something */
 function noteUnit(
-  { count, candidates }: Floor,
+  { candidates }: Floor,
   groupBy: readonly string[] | undefined,
   reduced: readonly string[],
 ): string[] {
@@ -215,9 +215,9 @@ function noteUnit(
     ]
   const suspects = [...candidates.objections].sort(([, one], [, other]) => other - one).map(([name]) => name)
   const notes = [
-    `nothing says who the person is, so any column that repeats may name people, and the floor counts the values of each; --group COLUMN, or --group ${NO_GROUP} if each row is another person, gives more`,
+    `nothing says who the person is, so any column that repeats may name people, and the floor counts the values of each. That does not protect a file with fewer than ${DEFAULT_FLOOR} people. --group COLUMN, or --group ${NO_GROUP} if each row is another person, gives more`,
     reduced.length > 0 &&
-      `withheld values, or withheld or coarsened quantiles, of ${formatNames(reduced)}, because they may belong to fewer than ${count} of ${formatNames(suspects)}`,
+      `some values or quantiles of ${formatNames(reduced)} are withheld or coarser, because too few people would have them if one of these columns named the person: ${formatNames(suspects)}`,
     groupBy !== undefined &&
       `groupBy is ${formatNames(groupBy)} only because of its name, and a campaign would protect that unit; if it is not the person, pass --group COLUMN`,
   ]

@@ -38,6 +38,11 @@ describe('a column', () => {
       { type: 'Number', values: { 20240101: 0.5, 20240305: 0.5 } },
     ],
     ['a counter with many digits', list(100, (row) => 100_000_001 + row), { type: 'Identifier' }],
+    [
+      'the class none',
+      repeat({ none: 40, mild: 60, NULL: 50 }),
+      { type: 'Category', values: { mild: 0.6, none: 0.4 } },
+    ],
     ['enough others', repeat({ x: 90, y: 5, z: 5 }), { type: 'Category', values: { x: 0.9 }, others: 0.1 }],
   ])('with %s shows only what is common', (_, cells, expected) => {
     expect(summarize(cells)).toEqual(expected)
@@ -211,7 +216,7 @@ describe('site describe', () => {
     const { text, notes } = await run({}, {}, csv)
     expect(text).not.toContain('hiv')
     expect(text).toContain('Nobody has said who the person is')
-    expect(notes.join('\n')).toMatch(/--group none.*withheld .*"diagnosis".*"pat_ref"/s)
+    expect(notes.join('\n')).toMatch(/--group none.*of .*"diagnosis".*"pat_ref"/s)
     expect((await run({ person: 'pat_ref' }, {}, csv)).text).toBe(
       (await run({}, { group: ['pat_ref'] }, csv)).text,
     )

@@ -7,7 +7,7 @@
 import { isNamedLikeSubject, toPlain } from '#data-readers/cells/names.ts'
 import { type Cells, listSteps } from '#data-readers/cells/table.ts'
 import { normalizeCell } from '#data-readers/table/classes.ts'
-import { isMissing } from '#data-readers/table/missing.ts'
+import { isMissing, MAYBE_VALUE } from '#data-readers/table/missing.ts'
 import { parseNumber } from '#data-readers/table/parse-cell.ts'
 import { sumBy } from '#util/sum.ts'
 import { toShortestDecimal } from '#util/text/float32.ts'
@@ -65,7 +65,7 @@ export function summarizeColumn(
   const isWhole = !isNumeric || isMost(({ number }) => Number.isInteger(number))
   if (PERSONAL.test(toPlain(name))) return { type: 'Identifier' }
   if (isWhole && (isNamedLikeSubject(name) || countsRows(all))) return { type: 'Identifier' }
-  return isNumeric ? { type: 'Number', unit, ...summarizeNumbers(all, floor) } : summarizeTexts(all, floor)
+  return isNumeric ? { type: 'Number', unit, ...summarizeNumbers(all, floor) } : summarizeTexts(first, floor)
 }
 
 function findCommon(all: readonly Value[], floor: Floor): { common: Value[]; isListable: boolean } {
@@ -73,7 +73,9 @@ function findCommon(all: readonly Value[], floor: Floor): { common: Value[]; isL
   return { common, isListable: common.length <= MAX_LISTED && countRows(common) >= countRows(all) / 2 }
 }
 
-function summarizeTexts(all: readonly Value[], floor: Floor): Summary {
+function summarizeTexts(cells: readonly string[], floor: Floor): Summary {
+  // Among words, none may well be a class, as beside mild and severe.
+  const all = listValues(cells, floor, true)
   const { common, isListable } = findCommon(all, floor)
   return isListable ? { type: 'Category', ...share(common, all, floor) } : { type: 'Text' }
 }
@@ -90,9 +92,11 @@ function summarizeNumbers(all: readonly Value[], floor: Floor): Omit<Summary, 't
 }
 
 /** The values come in the order of their first rows. */
-function listValues(cells: readonly string[], { groups }: Floor): Value[] {
+function listValues(cells: readonly string[], { groups }: Floor, keepsWords = false): Value[] {
   const rows = [...cells.keys()].filter((row) => !groups || groups[row] !== undefined)
-  const spelled = [...Map.groupBy(rows, (row) => cells[row] ?? '')].filter(([text]) => !isMissing(text))
+  const spelled = [...Map.groupBy(rows, (row) => cells[row] ?? '')].filter(
+    ([text]) => !isMissing(text) || (keepsWords && MAYBE_VALUE.test(text)),
+  )
   return [...Map.groupBy(spelled, ([text]) => normalizeCell(text))].map(([normal, same]) => {
     const parsed = CODE.test(normal) ? NaN : readAsWritten(normal)
     const [[usual] = ['']] = same.toSorted(([, one], [, other]) => other.length - one.length)

@@ -27,6 +27,7 @@ const KINDS: Partial<Record<ColumnDescription['type'], Profile['kind']>> = {
 }
 const UNKNOWN =
   'A description names no rare category or class. Such an input is missing, and such a label skips its row.'
+const WITHHELD = `an owner who describes the data without --group withholds even common values, so ask for descriptions with --group COLUMN or --group ${NO_GROUP}`
 
 /** Returns undefined unless `--data` names descriptions. */
 export async function prepareSites(
@@ -57,7 +58,13 @@ export async function prepareSites(
   ]
   const dataset = [...sites.values()][0]?.name ?? name
   const tolerant = withSettings(
-    { ...withComments(proposal), groups, warnings, siteDataset: dataset },
+    {
+      ...withComments(proposal),
+      notes: [...proposal.notes, `check that no class or input is missing: ${WITHHELD}`],
+      groups,
+      warnings,
+      siteDataset: dataset,
+    },
     { settings: { columns: [{ name: '*', whenUnknown: 'Missing' }] }, removed: [] },
   )
   return { proposal: withSettings(tolerant, flags.given), entries: [] }
@@ -93,6 +100,10 @@ function toTables(
     throw new Error(
       [`--label ${label}: not every site describes this column`, ...misnamed].join('. Warning: '),
     )
+  const isBare = (column: ColumnDescription | undefined): boolean =>
+    column !== undefined && !column.quantiles && Object.keys(column.values ?? {}).length < 2
+  if (labels.every(isBare) && new Set(labels.flatMap((column) => Object.keys(column?.values ?? {}))).size < 2)
+    throw new Error(`--label ${label}: the descriptions show fewer than two of its values; ${WITHHELD}`)
   const hasClasses =
     task === undefined
       ? labels.some((column) => !column?.quantiles && Object.keys(column?.values ?? {}).length > 1)

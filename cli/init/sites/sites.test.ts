@@ -51,6 +51,10 @@ async function propose(data: string[], flags: Partial<InitFlags> = {}) {
   return (await prepareSites('study', request, undefined))?.proposal
 }
 
+it('asks for other descriptions if they withhold the label', async () => {
+  await expect(propose(describeSites(), { label: 'ward' })).rejects.toThrow(/fewer than two.*--group none/)
+})
+
 it('writes a folder for the sites that needs no data, and in which an unknown value costs no site', async () => {
   const folder = join(dir, 'study')
   const lines = await init(folder, { data: describeSites(), label: 'sick' })

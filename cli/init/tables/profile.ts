@@ -2,7 +2,7 @@
 import { isLong, normalizeClass } from '#data-readers/table/classes.ts'
 import { quote } from '#data-readers/table/diagnosis.ts'
 import { toLooseName } from '#data-readers/table/match-columns.ts'
-import { isMissing } from '#data-readers/table/missing.ts'
+import { isMissing, MAYBE_VALUE } from '#data-readers/table/missing.ts'
 import { parseNumber } from '#data-readers/table/parse-cell.ts'
 import { parseTimeOfDay, TimeParser, type TimeSettings } from '#data-readers/time/parse-time.ts'
 import { sum, sumBy } from '#util/sum.ts'
@@ -19,7 +19,7 @@ export const REASONS = {
   identifier: 'an identifier',
   weight: "a sample weight, which counts once you name it in the data set's weightColumn",
   text: 'free text, an identifier, numbers with several units, or too many different values',
-  subject: 'it numbers subjects, so a model could only memorize it',
+  subject: 'it seems to number subjects, so a model could only memorize it',
   sparse:
     'too few rows with a label have a value; if its cells are merged, or also apply to other rows, fill them in',
   constant: 'always the same',
@@ -56,8 +56,6 @@ const MAX_CATEGORIES = 100
 const MAX_NAME_LENGTH = 256
 /** A column of numbers may have this many words, such as Offline. */
 const MAX_MARKERS = 8
-/** Nodes read these as missing unless the manifests list them. */
-const MAYBE_VALUE = /^(?:bad|none|nil|#\w+)$/i
 const SENTINEL = /^-9{3,}$/
 /** Such as the postal code 01234. */
 const CODE = /^0\d+$/

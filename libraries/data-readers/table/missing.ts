@@ -3,6 +3,9 @@ import { parseNumber } from './parse-cell.ts'
 
 export const MISSING_MARKER = /^(?:#?n\/?a|nan|null|none|nil|missing|no data|bad|[-?.]+|#.*)$/i
 
+/** Nodes read these as missing unless the manifests list them. */
+export const MAYBE_VALUE = /^(?:bad|none|nil|#\w+)$/i
+
 export function isMissing(cell: string): boolean {
   const text = cell.trim()
   return text === '' || MISSING_MARKER.test(text)
