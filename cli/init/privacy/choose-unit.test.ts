@@ -103,6 +103,16 @@ it.each<[string, Columns, Shape, string[]]>([
     { patients: 60, stays: () => 12 },
     ['age', 'los', 'bed'],
   ],
+  [
+    'first names that the nodes share',
+    {
+      n: (row) => 'abcdefgh'[row.patient % 8]!.repeat(1 + ((row.patient >> 3) % 5)),
+      p: patient,
+      f: (row) => 'FM'[row.patient % 2]!,
+    },
+    {},
+    ['f'],
+  ],
   ['few patients', { admission_id: stay, p: patient }, { patients: 8 }, []],
   ['a number for each row', { v: (row) => FORMS.scattered(row.row), p: patient }, { rows: 1 }, []],
   ['a counter of visits', { visit_id: (row) => row.visit, p: patient }, {}, []],

@@ -42,10 +42,10 @@ export function findPerson(
   return { person, identifiers }
 }
 
-/** Of two columns that cross, such as patients and nurses, the patients are more and have more attributes. */
+/** Of two columns that cross, such as patients and nurses, the patients are more, have more attributes and stay at one node. */
 function byLikelihood(one: Identifier, other: Identifier): number {
-  const rate = ({ units, attributes, isCode, isPerson, column }: Identifier): number[] => [
-    units * (1 + attributes) * (isCode || isPerson ? 2 : 1),
+  const rate = ({ units, attributes, isCode, isPerson, isApart, column }: Identifier): number[] => [
+    units * (1 + attributes) * (isCode || isPerson ? 2 : 1) * (isApart ? 2 : 1),
     Number(isPerson),
     Number(isNamedLikeSubject(column.name)),
     column.values.keys().next().value?.length ?? 0,
@@ -63,10 +63,15 @@ const hasSeveral = (outer: Identifier, inner: Identifier): boolean =>
 const contains = (outer: Identifier, inner: Identifier): boolean =>
   outer.units < inner.units && staysEqual(outer.column, inner.repeats)
 
-/** Whether `outer` is a nearly unique attribute of the units that `inner` identifies. */
+/** Whether `outer` is an attribute of the units of `inner`: nearly unique, or shared by the nodes like a first name. */
 function describes(outer: Identifier, inner: Identifier): boolean {
   if (outer.isCode || isNamedLikeSubject(outer.column.name) || !(inner.isCode || inner.isPerson)) return false
-  return outer.units <= inner.units && !hasSeveral(outer, inner) && staysEqual(outer.column, inner.repeats)
+  const isShared = inner.isApart && !outer.isApart
+  return (
+    outer.units <= inner.units &&
+    (isShared || !hasSeveral(outer, inner)) &&
+    staysEqual(outer.column, inner.repeats)
+  )
 }
 
 /** A patient's number replaces that of the stay, even if few patients come twice. */

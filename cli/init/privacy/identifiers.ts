@@ -27,6 +27,8 @@ export interface Identifier {
   /** Whether the values look issued, not measured. */
   readonly isCode: boolean
   readonly isPerson: boolean
+  /** Whether there are several nodes, and they have values of their own. */
+  readonly isApart: boolean
 }
 
 const MAX_MISSING_SHARE = 0.25
@@ -58,7 +60,7 @@ export function findIdentifiers(columns: readonly Profile[], isOneTable: boolean
     (at) => varying[at] as Profile,
   )
   return varying.filter(isDiscrete).flatMap((column) => {
-    const { firstRows, values, units, repeats, repeatedShare, missingShare } = indexRows(column)
+    const { firstRows, values, units, repeats, repeatedShare, missingShare, isApart } = indexRows(column)
     if (missingShare > MAX_MISSING_SHARE || (values.length < MANY_SUBJECTS && !subjects.has(column)))
       return []
     const { isCode, isEvident } = describeForm(column, values)
@@ -67,23 +69,17 @@ export function findIdentifiers(columns: readonly Profile[], isOneTable: boolean
         other !== column && staysEqual(other, repeats) && variesFreely(other, firstRows, repeats.length),
     ).length
     const isPerson = PERSON.test(toPlain(column.name))
-    const identifier = { column, units, repeats, attributes, isCode, isPerson }
+    const identifier = { column, units, repeats, attributes, isCode, isPerson, isApart }
     if (subjects.has(column) || (isCode && repeats.length === 0)) return identifier
     if (repeatedShare < MIN_REPEATED[isCode ? 'code' : 'other']) return []
-    return showsIdentity(identifier, values.length, isOneTable && isEvident) ? identifier : []
+    return showsIdentity(identifier, isOneTable && isEvident) ? identifier : []
   })
 }
 
 /** Values that the nodes do not share also fit periods or age groups, so a quantity's name asks for more evidence. */
-function showsIdentity(
-  { column, units, attributes }: Identifier,
-  distinct: number,
-  isEvident: boolean,
-): boolean {
-  const nodes = column.cells.length
-  const isMany = units >= MIN_SHARED_UNITS * nodes
+function showsIdentity({ column, units, attributes, isApart }: Identifier, isEvident: boolean): boolean {
+  const isMany = units >= MIN_SHARED_UNITS * column.cells.length
   if (isMany && (attributes > 0 || isNamedLikeSubject(column.name))) return true
-  const isApart = nodes > 1 && distinct >= MIN_UNSHARED * units
   return !QUANTITY.test(toPlain(column.name)) && (isApart || (isMany && isEvident))
 }
 
@@ -106,6 +102,7 @@ function indexRows({ cells, missing, isNumeric }: Profile) {
   return {
     values,
     units,
+    isApart: cells.length > 1 && values.length >= MIN_UNSHARED * units,
     firstRows: groups.map((own) => own.map(([first = 0]) => first)),
     repeats: Array.from(spreadIndices(all.length, MAX_COMPARED.rows), (at) => all[at] as Repeat),
     repeatedShare: sumBy(groups.flat(), ({ length }) => Number(length > 1)) / units,
