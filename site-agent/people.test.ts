@@ -70,6 +70,17 @@ describe('the review', () => {
     await expect(review(PERSON, {}, data)).rejects.toThrow(message)
   })
 
+  it('groups files by the person, and by nothing else', async () => {
+    const rules = { ...PERSON, labels: 'labels.csv' }
+    const labels = { type: 'Table' }
+    expect(JSON.parse((await review(rules, {}, { labels })).files.configuration)).toMatchObject({
+      groupBy: ['patient'],
+    })
+    await expect(review(rules, {}, { labels, groupBy: ['ward'] })).rejects.toThrow(
+      'grouped only by the person',
+    )
+  })
+
   it('refuses a registered trainer', async () => {
     const spec = { training: undefined, trainer: { type: 'Container', container: { image: 'mine' } } }
     await expect(review(PERSON, spec, {}, { trainer: 'mine' })).rejects.toThrow('no trainer may read')
@@ -127,12 +138,20 @@ describe('the review', () => {
     [{ require: { groupBy: ['patient'] } }, ['sets no limit']],
     [{ require: { guarantee: 'Rows', maxEpsilon: 3 } }, []],
     [MINIMUM, ['rows, not people']],
+    [{ require: { maxEpsilon: 100 } }, ['above 10']],
+    [{ require: { maxEpsilon: 3 }, budget: { epsilon: 50, delta: 1e-5 } }, ['above 10']],
     [{ ...PERSON, ...BUDGET }, []],
   ])('finds the gaps of %j', (rules, gaps) => {
-    expect(listGaps(toFacts(anAssignment(), rules).dataset)).toEqual(
+    expect(listGaps(toFacts(anAssignment(), rules).dataset, 'Once')).toEqual(
       gaps.map((gap) => expect.stringContaining(gap) as string),
     )
   })
+})
+
+it('warns that unapproved Rows campaigns can add up beside a minimum count', () => {
+  expect(listGaps(toFacts(anAssignment(), PERSON).dataset, 'Automatic')).toEqual([
+    expect.stringContaining('add up'),
+  ])
 })
 
 describe('the read', () => {

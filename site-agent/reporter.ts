@@ -118,7 +118,9 @@ export class SiteReporter {
         cause ? `${reason}: ${getErrorMessage(cause)}` : [],
       ),
       datasets: (
-        await Promise.all([...policy.datasets].map(([name, dataset]) => this.#describeDataset(name, dataset)))
+        await Promise.all(
+          [...policy.datasets].map(([name, dataset]) => this.#describeDataset(name, dataset, policy)),
+        )
       ).flat(),
       campaigns: campaigns.map(
         ({
@@ -146,14 +148,18 @@ export class SiteReporter {
     }
   }
 
-  async #describeDataset(name: string, dataset: DatasetPolicy): Promise<string[]> {
+  async #describeDataset(
+    name: string,
+    dataset: DatasetPolicy,
+    { approval }: Findings['policy'],
+  ): Promise<string[]> {
     const place = await locateFiles(dataset).then(
       (files) => `is at ${describePlace(files, dataset)}`,
       (error: unknown) => `cannot be opened: ${getErrorMessage(error)}`,
     )
     return [
       `data set ${name} ${place}; ${this.#context.account.describe(name, dataset)}`,
-      ...listGaps(dataset).map((gap) => `warning: data set ${name}: ${gap}`),
+      ...listGaps(dataset, approval).map((gap) => `warning: data set ${name}: ${gap}`),
     ]
   }
 }

@@ -75,7 +75,7 @@ export function validateSurvey(
   const message =
     `no node has ${minimum} ${lack.what}, the minimum for reporting mean and standard deviation: lower the ` +
     `FederatedRound's spec.survey.minSamples${alternative}; ` +
-    'samples that repeat a held reading count once'
+    'samples that repeat a held reading count once, and a site may count people'
   return { reason: 'TooFewSamples', message }
 }
 

@@ -119,7 +119,7 @@ function findMissingLimit(
 }
 
 /** For the owner: what a policy leaves open, although it seems to guard against it. */
-export function listGaps(policy: DatasetPolicy): string[] {
+export function listGaps(policy: DatasetPolicy, approval: SitePolicy['approval']): string[] {
   const {
     require: { guarantee, groupBy, maxEpsilon, minCount },
     budget,
@@ -129,6 +129,12 @@ export function listGaps(policy: DatasetPolicy): string[] {
     (guarantee ?? groupBy) !== undefined &&
       !(maxEpsilon ?? budget) &&
       `its policy requires a guarantee but sets no limit, so the center chooses epsilon and can repeat campaigns until the noise hides nothing; set a budget`,
+    [maxEpsilon, budget?.epsilon].some((limit) => isWeak(limit)) &&
+      `its policy allows an epsilon above ${MAX_PROTECTIVE_EPSILON}, which is no protection that you can rely on`,
+    minCount !== undefined &&
+      !budget &&
+      approval === 'Automatic' &&
+      'Rows campaigns are exempt from its require.minCount and need no approval, so what they reveal can add up without limit; set a budget',
     minCount !== undefined &&
       !(person ?? groupBy) &&
       'its require.minCount counts rows, not people; if someone can have several rows, name their column in person',

@@ -161,8 +161,8 @@ export const OF_PARTICIPANTS: Readonly<Record<string, NodeAdvice>> = {
   DatasetTooSmall: {
     brief: '{node} has too little data',
     ...warning(
-      "The node has fewer training samples than the Rows guarantee or the site's policy requires.",
-      "Add data, talk to the site's owner, or start a campaign with a lower spec.privacy.guarantee.rows.minRows. To change spec.privacy, create another FederatedRound.",
+      "The node has fewer training samples than the Rows guarantee requires, or fewer samples or people than the site's policy requires.",
+      'Add data. At a site, small classes and uneven weights also lower the count, so talk to its owner. If the campaign has spec.privacy.guarantee.rows.minRows, create another FederatedRound with a lower value.',
     ),
     traits: ['Lasting'],
   },

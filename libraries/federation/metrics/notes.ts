@@ -25,7 +25,7 @@ export function explainNoStatistics(
   minimumSamples: number,
 ): string {
   const explanations: Record<string, string | undefined> = {
-    TooFewSamples: `fewer than ${minimumSamples} held-out samples, or labels of one output (lower survey.minSamples, or in training raise evaluation.holdoutFraction; repeats of a held reading count once)`,
+    TooFewSamples: `fewer than ${minimumSamples} held-out samples, or labels of one output (lower survey.minSamples, or in training raise evaluation.holdoutFraction; repeats of a held reading count once, and a site may count people)`,
     NotSupported: 'a training pod or edge controller of an older release',
     NoPredictions: 'graphs that an older hub compiled (start a new campaign)',
     NotFinite: 'predictions that are not finite',

@@ -102,7 +102,7 @@ describe('summarizeEvaluations', () => {
       { participant: 'a', samples: 2, metrics: { loss: 1 }, statistics: withhold('TooFewSamples') },
     ]
     expect(summarizeEvaluations(nodes, { minimumSamples: 10, also: ['auc'] }).details.notes).toEqual([
-      'auc: no node sent statistics: 1 with fewer than 10 held-out samples, or labels of one output (lower survey.minSamples, or in training raise evaluation.holdoutFraction; repeats of a held reading count once)',
+      'auc: no node sent statistics: 1 with fewer than 10 held-out samples, or labels of one output (lower survey.minSamples, or in training raise evaluation.holdoutFraction; repeats of a held reading count once, and a site may count people)',
     ])
   })
 
