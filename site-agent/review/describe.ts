@@ -121,7 +121,7 @@ function describeSplit({ plan, retrains, rows, isEvaluator }: Proposal, first: o
 }
 
 export const MASKED_TREES =
-  'Masks do not hide whose site a rare class or value is from, because the survey is not masked. The bins of round 1 are about as fine as the values, so the center can read such a row.'
+  'Masks do not hide that a rare class or value is from your site, because the survey is not masked. The bins of round 1 are about as fine as the values, so the center can read such a row.'
 
 /** A floor is easily taken for more than it is. */
 export function describeMinimum({ dataset, proposal }: ReviewFacts): Lines {
