@@ -1,6 +1,6 @@
 // Counts the samples that a loss or an update really comes from.
 import type { LabeledSource } from '#data-readers/sample-set.ts'
-import { raiseFloor } from '#federation/statistics/held-floor.ts'
+import { raiseFloor, toMinCount } from '#federation/statistics/held-floor.ts'
 import { averageByPerson, Tally } from '#federation/statistics/people.ts'
 import { sum, sumBy } from '#util/sum.ts'
 import type { TrainingManifest } from '#training/index.ts'
@@ -8,10 +8,6 @@ import { getSampleWeight, getTrainingWeight } from '#training/runtime/sample-wei
 import { newBatch } from '#training/runtime/samples.ts'
 import type { EvaluateJob, ModelFiles } from '../jobs.ts'
 import { getEvaluationMinimum } from '../privacy/min-count.ts'
-
-function createTally(minimum: number, { count, readingRows, people }: LabeledSource): Tally {
-  return new Tally(raiseFloor(minimum, { count, readingRows }), people && { ids: people, count: minimum })
-}
 
 /** Samples without a label that counts are left out, and repeats of a held reading or of a person count once. */
 export async function hasSamples(
@@ -21,7 +17,7 @@ export async function hasSamples(
 ): Promise<boolean> {
   const { count, labels } = source
   if (!manifest.label.ignores) return count >= raiseFloor(minimum, source)
-  const labeled = createTally(minimum, source)
+  const labeled = new Tally(toMinCount(minimum, source))
   const { x, y } = newBatch(manifest, 1)
   for (let index = 0; index < count && !labeled.isEnough(0); index++) {
     // A source of masks does not hold its labels.
@@ -40,7 +36,7 @@ export function hasSparseOutput(
   source: LabeledSource,
   { label }: TrainingManifest,
 ): boolean {
-  const { count, labels, weights, readingRows, people } = source
+  const { count, labels, weights } = source
   // The positions of a sequence of classes share their weights.
   if (!labels || !label.ignores || label.type === 'int32') return false
   const outputs = Array.from({ length: labels.length / count }, (_, key) => ({
@@ -49,7 +45,8 @@ export function hasSparseOutput(
     sum: 0,
     squares: 0,
   }))
-  const tally = people && createTally(minimum, source)
+  const floor = toMinCount(minimum, source)
+  const tally = floor.people && new Tally(floor)
   let labeled = 0
   for (let sample = 0; sample < count; sample++) {
     const own = outputs.filter((_, output) => !Number.isNaN(labels[sample * outputs.length + output]))
@@ -63,11 +60,10 @@ export function hasSparseOutput(
     }
   }
   if (tally?.hasSmall) return true
-  const floor = raiseFloor(minimum, { count, readingRows })
   // Weights are evened out among all labeled samples, which does not hide a heavy one among only some of them.
   return outputs.some(
     ({ size, sum: total, squares }) =>
-      size > 0 && (size < labeled ? Math.round(total ** 2 / squares) : size) < floor,
+      size > 0 && (size < labeled ? Math.round(total ** 2 / squares) : size) < floor.count,
   )
 }
 
@@ -77,7 +73,7 @@ function hasSmallClass(minimum: number, source: LabeledSource, { label, loss }: 
   const isYesNo = loss.type === 'BinaryCrossEntropy'
   if (!labels || (!isYesNo && label.type !== 'int32')) return false
   const width = labels.length / count
-  const sizes = createTally(minimum, source)
+  const sizes = new Tally(toMinCount(minimum, source))
   for (let first = 0; first < labels.length; first += width) {
     const row = Array.from(labels.subarray(first, first + width))
     // Each yes/no label has two classes of its own. A sequence counts once in each class that it contains.

@@ -1,8 +1,9 @@
 // Turns a node's predictions into statistics, batch by batch. Only the statistics of the chosen metrics are collected.
 import { sum } from '#util/sum.ts'
+import type { MinCount } from '../statistics/people.ts'
 import type { Statistics } from '../wire/generated/tributary.ts'
 import type { StatisticName, Target } from './metric.ts'
-import { type MinCount, UNDER_MIN_COUNT } from './min-count.ts'
+import { UNDER_MIN_COUNT } from './min-count.ts'
 import { type EvaluationSettings, selectMetrics } from './settings.ts'
 import { AnomalyHistogram } from './statistics/anomaly-scores.ts'
 import { encodeTarget, NO_CHANGE, STATISTICS } from './statistics/index.ts'

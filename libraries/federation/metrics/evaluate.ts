@@ -7,10 +7,9 @@ import { withWeights } from '#training/runtime/sample-source.ts'
 import type { Statistics } from '../wire/generated/tributary.ts'
 import { StatisticsAccumulator, withhold } from './accumulator.ts'
 import type { Target } from './metric.ts'
-import type { MinCount } from './min-count.ts'
 import type { EvaluationSettings } from './settings.ts'
 import { blurWeights, isRough } from './weights.ts'
-import { type HeldSamples, raiseFloor } from '../statistics/held-floor.ts'
+import { type HeldSamples, raiseFloor, toMinCount } from '../statistics/held-floor.ts'
 
 export interface StatisticsRequest extends Pick<EvaluateRequest, 'parameters' | 'samplingSeed' | 'signal'> {
   /** May be empty. Forecasts have `lastKnown`: each sample's last known value of each label column. */
@@ -60,7 +59,9 @@ export async function evaluateWithStatistics(
     ignores: manifest.label.ignores,
     isForecast: !!lastKnown,
   })
-  const accumulator = settings && new StatisticsAccumulator(target, settings, raiseMinCount(request))
+  const accumulator =
+    settings &&
+    new StatisticsAccumulator(target, settings, toMinCount(request.minCount ?? 0, request.samples))
   const columns = (lastKnown?.length ?? 0) / count
   const onBatch: EvaluateRequest['onBatch'] = (batch) => {
     const { first, rows } = batch
@@ -84,13 +85,4 @@ function withRaisedFloor(
   samples: HeldSamples,
 ): EvaluationSettings | undefined {
   return settings && { ...settings, minimumSamples: raiseFloor(settings.minimumSamples, samples) }
-}
-
-/** People are counted one by one, so they do not raise the count. */
-function raiseMinCount({ minCount = 0, samples }: StatisticsRequest): MinCount {
-  const { count, readingRows, people } = samples
-  return {
-    count: raiseFloor(minCount, { count, readingRows }),
-    people: people && { ids: people, count: minCount },
-  }
 }

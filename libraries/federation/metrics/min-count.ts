@@ -1,14 +1,7 @@
 // What a site with `require.minCount` sends of each statistic. The type demands a rule for every statistic.
-import { type PeopleFloor, Tally } from '../statistics/people.ts'
+import { type MinCount, Tally } from '../statistics/people.ts'
 import type { StatisticName, Target } from './metric.ts'
 import type { Collector } from './statistics/statistic.ts'
-
-export interface MinCount {
-  /** It is higher if readings are held. */
-  readonly count: number
-  /** In the order in which the samples are added. */
-  readonly people?: PeopleFloor | undefined
-}
 
 type Rule = (collector: Collector, target: Target, minimum: MinCount) => Collector | undefined
 
@@ -22,12 +15,8 @@ export const UNDER_MIN_COUNT: Readonly<Record<StatisticName, Rule>> = {
 }
 
 /** Sends no class counts if they would give the precision or recall of a class with too few samples. */
-function withoutSmallClasses(
-  collector: Collector,
-  { kind, size }: Target,
-  { count, people }: MinCount,
-): Collector {
-  const sizes = { labels: new Tally(count, people), predicted: new Tally(count, people) }
+function withoutSmallClasses(collector: Collector, { kind, size }: Target, minimum: MinCount): Collector {
+  const sizes = { labels: new Tally(minimum), predicted: new Tally(minimum) }
   let added = 0
   // Each yes/no label has two classes of its own.
   const getOffset = (at: number): number => (kind === 'Labels' ? 2 * (at % size) : 0)

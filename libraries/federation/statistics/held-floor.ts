@@ -1,7 +1,7 @@
 // A held value repeats one reading in many samples, and a person can have many, so a floor on samples must rise to
 // cover as many real readings and people.
 import { sum } from '#util/sum.ts'
-import type { People } from './people.ts'
+import type { MinCount, People } from './people.ts'
 
 export interface HeldSamples {
   readonly count: number
@@ -22,6 +22,11 @@ export function raiseFloor(floor: number, { count, readingRows, people }: HeldSa
     raised = Math.max(raised, countEnough(floor, readings))
   }
   return raised
+}
+
+/** For a Tally, which counts people one by one, so that they need not raise the count. */
+export function toMinCount(floor: number, { count, readingRows, people }: HeldSamples): MinCount {
+  return { count: raiseFloor(floor, { count, readingRows }), people: people && { ids: people, count: floor } }
 }
 
 /** Sorts `owners` in place. */

@@ -3,19 +3,21 @@
 /** The id of each sample's person. */
 export type People = Float64Array
 
-export interface PeopleFloor {
-  readonly ids: People
+export interface MinCount {
+  /** The number of samples, which is higher if readings are held. */
   readonly count: number
+  /** `ids` is in the order of the samples. */
+  readonly people?: { readonly ids: People; readonly count: number } | undefined
 }
 
 /** Tells whether each key, such as a class, has enough samples and enough different people. */
 export class Tally {
   readonly #samples: number
-  readonly #people: PeopleFloor | undefined
+  readonly #people: MinCount['people']
   readonly #found = new Map<number, { samples: number; readonly people: Set<number | undefined> }>()
 
-  constructor(samples: number, people: PeopleFloor | undefined) {
-    this.#samples = samples
+  constructor({ count, people }: MinCount) {
+    this.#samples = count
     this.#people = people
   }
 
