@@ -65,7 +65,9 @@ export function summarizeColumn(
   const isWhole = !isNumeric || isMost(({ number }) => Number.isInteger(number))
   if (PERSONAL.test(toPlain(name))) return { type: 'Identifier' }
   if (isWhole && (isNamedLikeSubject(name) || countsRows(all))) return { type: 'Identifier' }
-  return isNumeric ? { type: 'Number', unit, ...summarizeNumbers(all, floor) } : summarizeTexts(first, floor)
+  return isNumeric
+    ? { type: 'Number', unit, ...summarizeNumbers(all, floor) }
+    : summarizeTexts(all, first, floor)
 }
 
 function findCommon(all: readonly Value[], floor: Floor): { common: Value[]; isListable: boolean } {
@@ -73,9 +75,9 @@ function findCommon(all: readonly Value[], floor: Floor): { common: Value[]; isL
   return { common, isListable: common.length <= MAX_LISTED && countRows(common) >= countRows(all) / 2 }
 }
 
-function summarizeTexts(cells: readonly string[], floor: Floor): Summary {
+function summarizeTexts(known: readonly Value[], cells: readonly string[], floor: Floor): Summary {
   // Among words, none may well be a class, as beside mild and severe.
-  const all = listValues(cells, floor, true)
+  const all = cells.some((text) => MAYBE_VALUE.test(text)) ? listValues(cells, floor, true) : known
   const { common, isListable } = findCommon(all, floor)
   return isListable ? { type: 'Category', ...share(common, all, floor) } : { type: 'Text' }
 }

@@ -5,7 +5,13 @@ import { getStatisticsRequest, parseStatisticsRequest } from '#federation/coordi
 import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import { areSameColumns } from '#federation/privacy/unit.ts'
 import { DEFAULT_MIN_CELL_COUNT } from '#federation/statistics/suppress.ts'
-import type { Activity, DatasetPolicy, RegisteredTrainer, SitePolicy } from '../policy.ts'
+import {
+  type Activity,
+  type DatasetPolicy,
+  getProtectedColumns,
+  type RegisteredTrainer,
+  type SitePolicy,
+} from '../policy.ts'
 import { Refusal } from '../refusal.ts'
 import { type Proposal, growsTrees } from './proposal.ts'
 
@@ -79,11 +85,12 @@ function findMissingForTrees(
 }
 
 /** The epsilon of one unit says nothing about another. */
-function findMissingUnit(
-  { require: { guarantee, maxEpsilon, groupBy }, budget, person }: DatasetPolicy,
-  { rows }: Proposal,
-): string | undefined {
-  const unit = person ?? groupBy
+function findMissingUnit(policy: DatasetPolicy, { rows }: Proposal): string | undefined {
+  const {
+    require: { guarantee, maxEpsilon, groupBy },
+    budget,
+  } = policy
+  const unit = getProtectedColumns(policy)
   if (unit) {
     // Naming the person asks for no guarantee, but a limit on epsilon is about that person.
     const needsRows = guarantee !== 'Any' && (groupBy ?? budget ?? maxEpsilon ?? guarantee) !== undefined
@@ -123,7 +130,6 @@ export function listGaps(policy: DatasetPolicy, approval: SitePolicy['approval']
   const {
     require: { guarantee, groupBy, maxEpsilon, minCount },
     budget,
-    person,
   } = policy
   const gaps = [
     (guarantee ?? groupBy) !== undefined &&
@@ -136,7 +142,7 @@ export function listGaps(policy: DatasetPolicy, approval: SitePolicy['approval']
       approval === 'Automatic' &&
       'Rows campaigns are exempt from its require.minCount and need no approval, so what they reveal can add up without limit; set a budget',
     minCount !== undefined &&
-      !(person ?? groupBy) &&
+      !getProtectedColumns(policy) &&
       'its require.minCount counts rows, not people; if someone can have several rows, name their column in person',
   ]
   return gaps.filter((gap) => gap !== false)
