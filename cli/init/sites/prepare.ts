@@ -100,9 +100,10 @@ function toTables(
     throw new Error(
       [`--label ${label}: not every site describes this column`, ...misnamed].join('. Warning: '),
     )
-  const isBare = (column: ColumnDescription | undefined): boolean =>
-    column !== undefined && !column.quantiles && Object.keys(column.values ?? {}).length < 2
-  if (labels.every(isBare) && new Set(labels.flatMap((column) => Object.keys(column?.values ?? {}))).size < 2)
+  const values = new Set(labels.flatMap((column) => Object.keys(column?.values ?? {})))
+  const isBare = values.size < 2 && labels.every((column) => column !== undefined && !column.quantiles)
+  // A detector of anomalies does not learn from its label.
+  if (isBare && task !== 'anomalies')
     throw new Error(`--label ${label}: the descriptions show fewer than two of its values; ${WITHHELD}`)
   const hasClasses =
     task === undefined

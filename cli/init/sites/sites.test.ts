@@ -55,6 +55,10 @@ it('asks for other descriptions if they withhold the label', async () => {
   await expect(propose(describeSites(), { label: 'ward' })).rejects.toThrow(/fewer than two.*--group none/)
 })
 
+it('needs no values of the label for anomalies', async () => {
+  expect((await propose(describeSites(), { label: 'ward', task: 'anomalies' }))?.task).toBe('anomalies')
+})
+
 it('writes a folder for the sites that needs no data, and in which an unknown value costs no site', async () => {
   const folder = join(dir, 'study')
   const lines = await init(folder, { data: describeSites(), label: 'sick' })
