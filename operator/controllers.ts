@@ -146,7 +146,7 @@ export async function startControllers(
   )
   const budgets = startReconciler('privacybudget', privacyBudgetReconciler(sources, { client }))
   const orphans = startController(options, 'orphans', (key) =>
-    handleOrphan({ ...options, client, deleted, beforeDrop }, key),
+    handleOrphan({ ...options, client, deleted, beforeDrop, now: sources.now }, key),
   )
   const namespaces = startController(options, 'namespace', (name) =>
     releaseNamespace({ ...caches, client, log: options.log }, name),

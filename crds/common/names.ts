@@ -7,6 +7,12 @@ export const API_VERSION = `${GROUP}/${VERSION}`
 /** Finalizer on FederatedRounds and EdgeModels; removed once the hub has deleted their data. */
 export const FINALIZER = `${GROUP}/hub-data`
 
+/**
+ * The name of the objects that `helm test` creates. Helm may leave them behind, so they get no finalizer, which would
+ * block an uninstall. The operator deletes their data in the hub after they are gone.
+ */
+export const HELM_TEST_NAME = 'tributary-helm-test'
+
 /** Campaign pods get federatedRound. Edge controllers also get zone and epoch. Collectors get deviceProfile. */
 export const LABELS = {
   managedBy: 'app.kubernetes.io/managed-by',

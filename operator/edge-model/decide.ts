@@ -2,6 +2,7 @@
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import { FINALIZER } from '#crds/common/names.ts'
 import type { ModelPlan } from '#federation/wire/generated/tributary.ts'
+import { needsFinalizer } from '../runtime/needs-finalizer.ts'
 import { selectNodes } from '../runtime/nodes.ts'
 import type { EdgeModel, NodeView } from '../runtime/types.ts'
 import { listUnsupportedSettings, serializeDataSpec } from './data-spec.ts'
@@ -40,7 +41,7 @@ export function decide(observed: Observation): Decision {
   const requeueMs = Math.min(isSettled ? Infinity : REQUEUE_MS, retraining?.requeueMs ?? Infinity)
   return {
     actions: [
-      ...(hasFinalizer ? [] : [{ kind: 'addFinalizer' as const }]),
+      ...(needsFinalizer(model) ? [{ kind: 'addFinalizer' as const }] : []),
       // Skip the plan if the hub is unreachable, or would admit the model without some of its settings.
       ...(observed.hub.kind === 'known' && listUnsupportedSettings(observed).length === 0
         ? [{ kind: 'applyModel' as const, plan: buildModelPlan(model, serving, status) }]

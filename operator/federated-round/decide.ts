@@ -1,6 +1,6 @@
 // Decides a FederatedRound's actions and status as a pure function of one observation. Every action is idempotent, so
 // the next reconcile recovers from a crash between any two actions.
-import { FINALIZER } from '#crds/common/names.ts'
+import { needsFinalizer } from '../runtime/needs-finalizer.ts'
 import { isPauseReason } from '#crds/federated-round/participants.ts'
 import type { PodView } from '../runtime/types.ts'
 import type { RoundPlan } from '#federation/wire/generated/tributary.ts'
@@ -52,9 +52,7 @@ export function decide(rawObservation: Observation): Decision {
   const observation = discardRestoredProgress(rawObservation)
   const situation = assessSituation(observation)
   if (observation.isNamespaceTerminating && situation.kind !== 'ended') return decideTermination(observation)
-  const finalizer: Action[] = observation.campaign.finalizers.includes(FINALIZER)
-    ? []
-    : [{ kind: 'addFinalizer' }]
+  const finalizer: Action[] = needsFinalizer(observation.campaign) ? [{ kind: 'addFinalizer' }] : []
   const placed = placeControllers(observation, getPlacementMode(situation))
   const retainUntil = getRetentionDeadline(observation, situation, placed)
   const zoneState = { placed, controllersStay: retainUntil !== undefined }

@@ -1,12 +1,14 @@
 import { describe, expect, it } from 'vitest'
 import { pino } from 'pino'
+import { HELM_TEST_NAME } from '#crds/common/names.ts'
 import { CampaignPlan, ModelPlan, type TwinPlan } from '#federation/wire/generated/tributary.ts'
 import type { KubeClient } from '../kube/api.ts'
 import { handleOrphan, orphanKey } from './orphans.ts'
 import { ScriptedHub } from '../testing/scripted-hub.ts'
 
 const campaign = { namespace: 'city', name: 'traffic', uid: 'uid-1' }
-const deleted = { uids: () => Promise.resolve([]) }
+const deleted = { uids: () => Promise.resolve([]), add: () => Promise.resolve() }
+const now = (): number => 7
 const log = pino({ level: 'silent' })
 
 /** Fake API server whose `get` returns the callback's result. */
@@ -34,7 +36,10 @@ describe('handleOrphan for a campaign', () => {
     },
   ])('$name', async ({ found, kept }) => {
     const hub = await hubWithCampaign()
-    await handleOrphan({ client: apiServer(() => found), hub, deleted, log }, orphanKey('campaign', campaign))
+    await handleOrphan(
+      { client: apiServer(() => found), hub, deleted, log, now },
+      orphanKey('campaign', campaign),
+    )
     expect(hub.campaigns.has('uid-1')).toBe(kept)
   })
 
@@ -58,9 +63,9 @@ describe('handleOrphan for a campaign', () => {
   ])('$name', async ({ uids, found, records }) => {
     const hub = await hubWithCampaign()
     await hub.applyCampaign(CampaignPlan.fromPartial({ ...campaign, completion: '{}' }))
-    const context = { client: apiServer(() => found), hub, log }
+    const context = { client: apiServer(() => found), hub, log, now }
     await handleOrphan(
-      { ...context, deleted: { uids: () => Promise.resolve(uids) } },
+      { ...context, deleted: { ...deleted, uids: () => Promise.resolve(uids) } },
       orphanKey('campaign', campaign),
     )
     expect(hub.completions.size).toBe(records)
@@ -72,7 +77,7 @@ describe('handleOrphan for a campaign', () => {
       throw new Error('no answer')
     })
     await expect(
-      handleOrphan({ client, hub, deleted, log }, orphanKey('campaign', campaign)),
+      handleOrphan({ client, hub, deleted, log, now }, orphanKey('campaign', campaign)),
     ).rejects.toThrow('no answer')
     expect(hub.campaigns.has('uid-1')).toBe(true)
   })
@@ -94,7 +99,10 @@ describe('handleOrphan for a model', () => {
   ])('keeps the model on the hub: $name', async ({ found, reported }) => {
     const hub = new ScriptedHub()
     await hub.applyModel(ModelPlan.fromPartial(campaign))
-    await handleOrphan({ client: apiServer(() => found), hub, deleted, log }, orphanKey('model', campaign))
+    await handleOrphan(
+      { client: apiServer(() => found), hub, deleted, log, now },
+      orphanKey('model', campaign),
+    )
     expect([...hub.orphanedModels]).toEqual(reported)
     expect(hub.models.has('uid-1')).toBe(true)
   })
@@ -109,7 +117,23 @@ it.each([
   async ({ found, removed }) => {
     const plans: TwinPlan[] = []
     const hub = { applyTwinPlan: async (plan: TwinPlan) => void plans.push(plan) } as never
-    await handleOrphan({ client: apiServer(() => found), hub, deleted, log }, orphanKey('profile', campaign))
+    await handleOrphan(
+      { client: apiServer(() => found), hub, deleted, log, now },
+      orphanKey('profile', campaign),
+    )
     expect(plans).toMatchObject(removed)
   },
 )
+
+it("deletes the data of `helm test` as a finalizer would, and remembers the campaign for the nodes' clean-up", async () => {
+  const test = { ...campaign, name: HELM_TEST_NAME }
+  const hub = new ScriptedHub()
+  await hub.applyModel(ModelPlan.fromPartial(test))
+  await hub.applyCampaign(CampaignPlan.fromPartial({ ...test, completion: '{}' }))
+  const uids: string[] = []
+  const remembered = { uids: () => Promise.resolve(uids), add: async (uid: string) => void uids.push(uid) }
+  const context = { client: apiServer(() => undefined), hub, deleted: remembered, log, now }
+  for (const kind of ['model', 'campaign'] as const) await handleOrphan(context, orphanKey(kind, test))
+  expect([hub.models.size, hub.campaigns.size, hub.completions.size]).toEqual([0, 0, 0])
+  expect(uids).toEqual(['uid-1'])
+})

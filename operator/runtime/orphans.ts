@@ -1,6 +1,6 @@
 // Cleans up campaigns, models, twins and pods whose custom resource is gone, after a forced finalizer removal or a
 // cluster restore. Confirms with the API server first, because the cache may be stale.
-import { LABELS, RESTORED_FROM_ANNOTATION } from '#crds/common/names.ts'
+import { HELM_TEST_NAME, LABELS, RESTORED_FROM_ANNOTATION } from '#crds/common/names.ts'
 import { type Change, TwinPlan } from '#federation/wire/generated/tributary.ts'
 import type { DeletedCampaigns } from './deleted-campaigns.ts'
 import type { HubClient } from '../hub-client/hub-client.ts'
@@ -13,7 +13,8 @@ import { deviceProfiles, edgeModels, federatedRounds } from './custom-resources.
 export interface OrphanContext {
   client: KubeClient
   hub: HubClient
-  deleted: Pick<DeletedCampaigns, 'uids'>
+  deleted: Pick<DeletedCampaigns, 'uids' | 'add'>
+  now: () => number
   /** Saves the rounds that the hub is about to delete. */
   beforeDrop?: (campaign: Orphan) => Promise<void>
   log: Logger
@@ -45,6 +46,7 @@ async function dropCampaign(context: OrphanContext, orphan: Orphan): Promise<voi
   const found = await client.get(federatedRounds, { namespace, name })
   if (found?.metadata.uid === uid) return
   await context.beforeDrop?.(orphan)
+  if (name === HELM_TEST_NAME) await deleted.add(uid, context.now())
   log.info(orphan, 'deleting orphaned campaign from the hub: its FederatedRound no longer exists')
   // A campaign is not an orphan if it was deleted normally while the hub was down.
   // A restore undoes that deletion.
@@ -67,10 +69,11 @@ async function deletePods({ client, log }: OrphanContext, { namespace, uid }: Or
   }
 }
 
-/** The hub logs this report, unless it has already deleted the model. */
+/** The hub logs this report, unless it has already deleted the model. No restore needs the model of `helm test`. */
 async function reportModel({ client, hub }: OrphanContext, { namespace, name, uid }: Orphan): Promise<void> {
   const found = await client.get(edgeModels, { namespace, name })
-  if (found?.metadata.uid !== uid) await hub.orphanModel(uid)
+  if (found?.metadata.uid === uid) return
+  await (name === HELM_TEST_NAME ? hub.deleteModel(uid) : hub.orphanModel(uid))
 }
 
 /** A DeviceProfile has no finalizer, so this also follows an ordinary deletion. */
