@@ -54,6 +54,19 @@ export interface CollectFlags extends CommonFlags {
   certificatesFolder: string
 }
 
+export interface WriteExampleFlags extends CommonFlags {
+  file: string
+  node: string
+}
+
+export interface CheckExampleFlags extends CommonFlags {
+  model: string
+  host: string
+  port: string
+  tls: string
+  accessFolder: string
+}
+
 export interface OverrideFlags {
   stateFolder: string
 }
@@ -68,6 +81,8 @@ export interface Actions {
   readonly agent: (flags: ServeFlags & FetchFlags) => Promise<void>
   readonly aggregate: (flags: AggregateFlags) => Promise<void>
   readonly collect: (flags: CollectFlags) => Promise<void>
+  readonly writeExample: (flags: WriteExampleFlags) => Promise<void>
+  readonly checkExample: (flags: CheckExampleFlags) => Promise<void>
   readonly override: (command: OverrideCommand, model: string, flags: OverrideFlags) => Promise<void>
 }
 
@@ -101,6 +116,7 @@ export function createCli(version: string, actions: Actions): Command {
   addCampaignCommands(edge, actions)
   addAgentCommands(edge, actions)
   addCollectCommand(edge, actions)
+  addExampleCommands(edge, actions)
   for (const command of edge.commands) {
     command.option('--termination-log <file>', 'file to write the failure reason to', TERMINATION_LOG)
   }
@@ -215,6 +231,24 @@ function addCollectCommand(edge: Command, { collect }: Actions): void {
     .option('--secrets-folder <path>', 'directory with one subdirectory per Secret', '/secrets')
     .option('--certificates-folder <path>', 'directory that stores the OPC UA client key', '/certificates')
     .action(collect)
+}
+
+function addExampleCommands(edge: Command, { writeExample, checkExample }: Actions): void {
+  edge
+    .command('write-example')
+    .description("write a node's generated data for the quick start, and remove it when stopped")
+    .requiredOption('--file <path>', 'CSV file to write')
+    .requiredOption('--node <name>', 'name of the node, which determines the data')
+    .action(writeExample)
+  edge
+    .command('check-example')
+    .description("check the trained quick start's predictions, and write the result to the termination log")
+    .requiredOption('--model <namespace>.<name>', 'model to request predictions from')
+    .requiredOption('--host <address>', "IP address of the node's agent")
+    .option(...PORT)
+    .option('--tls <true|false>', 'whether the agent uses TLS', 'false')
+    .option('--access-folder <path>', "directory with the agent's certificates and tokens", '/access')
+    .action(checkExample)
 }
 
 /** Users run these commands in the pod that runs `serve`, so they must not write its termination log. */

@@ -38,6 +38,8 @@ export async function runEdgeProgram(args: readonly string[], dependencies: Depe
     agent: toAction(async () => (await import('./actions/agent.ts')).agent),
     aggregate: toAction(async () => (await import('./actions/aggregate.ts')).aggregate),
     collect: toAction(async () => (await import('./actions/collect.ts')).collect),
+    writeExample: toAction(async () => (await import('./actions/example.ts')).writeExample),
+    checkExample: toAction(async () => (await import('./actions/example.ts')).checkExample),
     fetch: toAction(async () => {
       disableOptimizers()
       return (await import('./actions/fetch.ts')).fetchModels

@@ -13,6 +13,8 @@ export interface AgentProtection {
   /** Directory with the optional files `tls.crt`, `ca.crt` and `inference`. */
   readonly folder: string
   readonly tls: boolean
+  /** Who sends the requests, for messages. Default: the collector. */
+  readonly caller?: string
 }
 
 /** The message completes the sentence "the agent at ADDRESS …" and never contains a token. */
@@ -36,6 +38,7 @@ const TOKEN = /^[!-~]+$/
 export class AgentConnection {
   readonly address: string
   readonly #protection: AgentProtection | undefined
+  readonly #caller: string
   #files = { readMs: -Infinity, content: Promise.resolve(NO_FILES) }
   #pool = { trusted: '', sockets: new Sockets({ keepAlive: true }) }
   /** The current token, used until the agent rejects it or it is removed from the file. */
@@ -45,6 +48,7 @@ export class AgentConnection {
   constructor(address: string, protection?: AgentProtection) {
     this.address = protection?.tls ? address.replace(/^http:/, 'https:') : address
     this.#protection = protection
+    this.#caller = protection?.caller ?? 'the collector'
   }
 
   /** @param body JSON text, or the bytes of a JPEG */
@@ -68,7 +72,7 @@ export class AgentConnection {
     outgoing.on('error', () => {})
     outgoing.end(body)
     const [response] = (await once(outgoing, 'response').catch((error: unknown) => {
-      throw toTlsError(error, outgoing.socket as TLSSocket | null) ?? error
+      throw toTlsError(error, outgoing.socket as TLSSocket | null, this.#caller) ?? error
     })) as [IncomingMessage]
     if (response.statusCode !== 401) return response
     response.resume()
@@ -79,10 +83,10 @@ export class AgentConnection {
   #handleUnauthorized(token: string | undefined, { tokens }: Files): AgentAccessError {
     if (token === undefined)
       return new AgentAccessError(
-        'requires a token, but the collector has none: see the chart value agent.tokens',
+        `requires a token, but ${this.#caller} has none: see the chart value agent.tokens`,
       )
     if (this.#token === token) this.#token = tokens[tokens.indexOf(token) + 1]
-    return new AgentAccessError("rejects the collector's token: see the chart value agent.tokens")
+    return new AgentAccessError(`rejects ${this.#caller}'s token: see the chart value agent.tokens`)
   }
 
   async #read(): Promise<Files> {
@@ -97,7 +101,7 @@ export class AgentConnection {
     const trusted = files.chain + files.authorities
     if (files.chain === '')
       throw new AgentAccessError(
-        'cannot be verified: the collector has no certificate from the chart value agent.tls',
+        `cannot be verified: ${this.#caller} has no certificate from the chart value agent.tls`,
       )
     if (trusted !== this.#pool.trusted) {
       const sockets = createVerifyingPool(files)
@@ -137,12 +141,12 @@ function createVerifyingPool({ chain, authorities }: Files): Sockets {
   })
 }
 
-function toTlsError(error: unknown, socket: TLSSocket | null): AgentAccessError | undefined {
+function toTlsError(error: unknown, socket: TLSSocket | null, caller: string): AgentAccessError | undefined {
   const remedy = 'see the chart value agent.tls'
   // At runtime this is a code such as CERT_HAS_EXPIRED, although Node.js types it as an Error.
   const failure: unknown = socket?.authorizationError
   if (typeof failure === 'string')
-    return new AgentAccessError(`has a certificate that the collector rejects (${failure}): ${remedy}`)
+    return new AgentAccessError(`has a certificate that ${caller} rejects (${failure}): ${remedy}`)
   const { code = '' } = error as { code?: string }
   const isHandshake = /^(EPROTO$|ERR_SSL_)/.test(code)
   return isHandshake ? new AgentAccessError(`fails the TLS handshake (${code}): ${remedy}`) : undefined

@@ -1,0 +1,27 @@
+// Keeps a file on the node for as long as its pod runs.
+import { access, chmod, rename, rm, writeFile } from 'node:fs/promises'
+import { sleepUnlessAborted } from '#util/sleep.ts'
+
+/** A replaced pod can remove the file after its successor has written it, so the successor checks again. */
+const CHECK_MS = 1000
+/** Training pods run as another user. */
+const READABLE_BY_ALL = 0o644
+
+/** Writes the file, and removes it when the signal aborts. A reader never sees a part of it. */
+export async function keepFile(file: string, content: string, signal: AbortSignal): Promise<void> {
+  const partial = `${file}.partial`
+  const write = async (): Promise<void> => {
+    await writeFile(partial, content)
+    await chmod(partial, READABLE_BY_ALL)
+    await rename(partial, file)
+  }
+  try {
+    await write()
+    while (!signal.aborted) {
+      await access(file).catch(write)
+      await sleepUnlessAborted(CHECK_MS, signal)
+    }
+  } finally {
+    await Promise.all([file, partial].map((each) => rm(each, { force: true })))
+  }
+}
