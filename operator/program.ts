@@ -26,6 +26,10 @@ export function createProgram(dependencies: Dependencies): Command {
     .command('hub')
     .description('store round data, merge updates, and publish and serve model versions')
     .action(async () => await runHub(dependencies))
+  program
+    .command('helm-test')
+    .description('follow the campaign that `helm test` has created, and exit with status 1 if it fails')
+    .action(async () => await testInstallation(dependencies))
   return program
 }
 
@@ -54,6 +58,22 @@ async function runHub({ entry, environment, clock, random }: Dependencies): Prom
   }
   const hub = await startHub(settings, { clock, random, compilerEntry: entry, ...monitoring, ...outbound })
   stopOnSignal(() => hub.close())
+}
+
+async function testInstallation({ environment, clock }: Dependencies): Promise<void> {
+  const { setTimeout: sleep } = await import('node:timers/promises')
+  const { runHelmTest } = await import('./helm-test/run.ts')
+  const { createKubeClient } = await import('./kube/client.ts')
+  const { loadKubeConfig } = await import('./kube/kube-config.ts')
+  const { createKubeMetrics } = await import('./kube/metrics.ts')
+  const hasPassed = await runHelmTest({
+    client: createKubeClient(loadKubeConfig(), { metrics: createKubeMetrics(new Registry()) }),
+    namespace: environment['POD_NAMESPACE'] ?? '',
+    print: (line) => process.stdout.write(`${line}\n`),
+    now: () => clock.monotonic(),
+    sleep,
+  })
+  process.exit(hasPassed ? 0 : 1)
 }
 
 function createMonitoring(level: string) {
