@@ -5,6 +5,8 @@ import { stringify } from 'yaml'
 import { AgentChart } from './agent.ts'
 import { ApiChart, IS_API_ENABLED } from './api.ts'
 import { definitionTemplates } from './crds.ts'
+import { exampleDataTemplate } from './example-data.ts'
+import { helmTestTemplate } from './helm-test.ts'
 import { HubChart } from './hub.ts'
 import { laterDefaultsTemplate } from './later-defaults.ts'
 import { dashboardFiles, monitoringTemplate } from './monitoring/templates.ts'
@@ -50,6 +52,8 @@ function workloadTemplates(): Record<string, string> {
     'twins.yaml': `{{- if ${ARE_TWINS_ENABLED} }}\n${new TwinsChart(app, 'twins').templates()}{{- end }}\n`,
     'network-policies.yaml': `{{- if .Values.networkPolicy.enabled }}\n${new NetworkPolicyChart(app, 'policies').templates()}{{- end }}\n`,
     'shared-nodes.yaml': sharedNodesTemplate(),
+    'example-data.yaml': `{{- if .Values.exampleData.enabled }}\n${exampleDataTemplate()}{{- end }}\n`,
+    'tests/helm-test.yaml': helmTestTemplate(),
     'monitoring.yaml': monitoringTemplate(),
     'priority-class.yaml': `{{- if .Values.priorityClass.create }}\n${priorityClassTemplate()}{{- end }}\n`,
     'agent.yaml': `{{- if .Values.agent.enabled }}\n${new AgentChart(app, 'agent').templates()}{{- end }}\n`,
@@ -63,11 +67,13 @@ export function chartFiles(): Record<string, string> {
     'README.md': readmeFile(),
     'values.yaml': valuesFile(),
     'values-1gb.yaml': GENERATED + read('text/values-1gb.yaml'),
+    'values-one-node.yaml': GENERATED + read('text/values-one-node.yaml'),
     'values.schema.json': valuesSchemaFile(),
     ...dashboardFiles(),
     'templates/_monitoring.tpl': read('text/_monitoring.tpl'),
     'templates/_helpers.tpl': read('text/_helpers.tpl'),
     'templates/_hub-address.tpl': read('text/_hub-address.tpl'),
+    'templates/_nodes.tpl': read('text/_nodes.tpl'),
     'templates/_defaults.tpl': GENERATED_TEMPLATE + laterDefaultsTemplate(),
     'templates/_trainers.tpl': GENERATED_TEMPLATE + imagePatternTemplate(),
     'templates/NOTES.txt': APPLY_DEFAULTS + read('text/NOTES.txt'),

@@ -5,8 +5,8 @@ import { action, block, blockFrom, onlyIf, text } from './helm.ts'
 
 export type Component = 'operator' | 'hub' | 'agent'
 
-/** The fetcher has its own name but shares the agent's values. */
-type Workload = Component | 'agent-fetcher'
+/** The other workloads have their own names, but share the values of a component. */
+type Workload = Component | 'agent-fetcher' | 'example' | 'test'
 
 /** Names are fixed because pods find the hub through the environment variables derived from its Service name. */
 export const resourceName = (component: Workload): string => `tributary-${component}`

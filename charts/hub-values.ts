@@ -63,7 +63,7 @@ export const Hub = z
       .max(300)
       .default('')
       .describe(
-        'The host:port at which edge nodes reach the Service tributary-hub, such as 203.0.113.10:30843. Empty: the address that the installation already uses, or else the node port on the only node that is not an edge node.',
+        'The host:port at which edge nodes reach the Service tributary-hub, such as 203.0.113.10:30843. Empty: the address that the installation already uses, or else the node port on the only node that is not an edge node. On a cluster of one node, that node counts.',
       ),
     tlsSecret: z
       .string()

@@ -206,6 +206,17 @@ export const Values = z.strictObject({
   training: Training,
   trainers: Trainers,
   collector: CollectorSettings,
+  exampleData: z
+    .strictObject({
+      enabled: z
+        .boolean()
+        .default(false)
+        .describe(
+          'If true, a pod on each edge node writes /var/lib/tributary-example/pumps.csv. It removes the file when you turn this off or uninstall the chart.',
+        ),
+    })
+    .prefault({})
+    .describe('Generated data for the quick start, examples/quickstart.'),
   priorityClass: z
     .strictObject({
       create: z

@@ -4,6 +4,9 @@ pattern. A derived address is cached in .Values, so that the nodes are listed on
 {{- $right := "host:port at which edge nodes reach the Service tributary-hub, for example --set hub.address=203.0.113.10:30843" -}}
 {{- if not .Values.hub.address -}}
 {{- $derived := include "tributary.deriveHubAddress" . | fromYaml -}}
+{{- if and (not $derived.address) (include "tributary.lacksNodeFor" (list . "operator")) .Values.listedNodes.items -}}
+{{- fail (printf "hub.address has no default, and no node can run the operator. %s" (include "tributary.cloudNodeAdvice" .)) -}}
+{{- end -}}
 {{- $_ := set .Values.hub "address" (required (printf "hub.address is required: %s. It has no default, because %s" $right $derived.obstacle) $derived.address) -}}
 {{- end -}}
 {{- $address := .Values.hub.address -}}
@@ -34,20 +37,28 @@ address: {{ .value | quote }}
 {{- end -}}
 {{- end -}}
 
-{{/* An external address comes first, because K3s agents also reach their server there if it has one. */}}
+{{/* An external address comes first, because K3s agents also reach their server there if it has one. A single node
+reaches itself at its internal address, while a firewall may block the way through its external one. */}}
 {{- define "tributary.cloudNodeAddress" -}}
-{{- $nodes := (lookup "v1" "Node" "" "").items -}}
+{{- $_ := include "tributary.seesCluster" . -}}
+{{- $nodes := .Values.listedNodes.items -}}
+{{- $types := list "ExternalIP" "InternalIP" -}}
 {{- $cloud := list -}}
 {{- range $nodes -}}
 {{- if not (hasKey (.metadata.labels | default dict) "node-role.kubernetes.io/edge") }}{{ $cloud = append $cloud . }}{{ end -}}
+{{- end -}}
+{{- if and (not $cloud) (eq (len $nodes) 1) (not (include "tributary.lacksNodeFor" (list . "hub"))) -}}
+{{- $cloud = $nodes -}}
+{{- $types = reverse $types -}}
 {{- end -}}
 {{- if not $nodes -}}
 obstacle: Helm sees no nodes, as in helm template
 {{- else if ne (len $cloud) 1 -}}
 obstacle: {{ len $cloud }} nodes lack the label node-role.kubernetes.io/edge, instead of one
+{{- if eq (len $cloud) (len $nodes) }}. No node is an edge node yet, so run `kubectl label node NODE node-role.kubernetes.io/edge=true` for each node but the server{{ end }}
 {{- else -}}
 {{- $host := "" -}}
-{{- range $type := list "ExternalIP" "InternalIP" -}}
+{{- range $type := $types -}}
 {{- range dig "status" "addresses" list (first $cloud) -}}
 {{- if and (not $host) (eq .type $type) }}{{ $host = .address }}{{ end -}}
 {{- end -}}

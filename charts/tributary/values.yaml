@@ -123,7 +123,7 @@ twins:
 hub:
   # The host:port at which edge nodes reach the Service tributary-hub, such as 203.0.113.10:30843. Empty: the
   # address that the installation already uses, or else the node port on the only node that is not an edge
-  # node.
+  # node. On a cluster of one node, that node counts.
   address: ""
   # Secret in which a dedicated issuer, such as cert-manager, renews the hub's certificate: tls.crt for the
   # DNS name tributary-hub, tls.key and ca.crt. The operator copies it to tributary-hub-tls, so choose
@@ -359,6 +359,12 @@ collector:
   priorityClassName: ""
   # Image pull Secrets. They must exist in the namespace of each DeviceProfile with sensors.
   imagePullSecrets: []
+
+# Generated data for the quick start, examples/quickstart.
+exampleData:
+  # If true, a pod on each edge node writes /var/lib/tributary-example/pumps.csv. It removes the file when
+  # you turn this off or uninstall the chart.
+  enabled: false
 
 # A PriorityClass that ranks serving above training when pods are scheduled or evicted.
 priorityClass:

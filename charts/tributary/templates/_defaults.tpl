@@ -104,6 +104,8 @@ collector:
       operator: Exists
   priorityClassName: ""
   imagePullSecrets: []
+exampleData:
+  enabled: false
 priorityClass:
   create: false
 proxy:

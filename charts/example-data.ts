@@ -1,0 +1,68 @@
+// The DaemonSet that writes the quick start's data on each edge node. `helm test` runs one of its own.
+import { posix } from 'node:path'
+import { GROUP } from '#crds/common/names.ts'
+import { fromPod, imageFields, labels, resourceName, selectorLabels } from './common.ts'
+import { action, block, blockFrom, onlyIf, renderTemplate } from './helm.ts'
+import { edge } from './pod-values.ts'
+import { QUICK_START } from './quick-start.ts'
+
+export interface WriterSettings {
+  readonly component: 'example' | 'test'
+  readonly metadata: object
+  /** Path of the data on the node. */
+  readonly file: string
+  /** Further fields of the pod. They replace those of the agents. */
+  readonly pod?: object
+  readonly containers?: readonly unknown[]
+  readonly volumes?: readonly unknown[]
+}
+
+const DATA_DIR = '/example'
+
+export const SMALL_CONTAINER = {
+  ...imageFields('edgeAgent'),
+  resources: { requests: { cpu: '10m', memory: '32Mi' }, limits: { memory: '128Mi' } },
+  // Root owns the directory that the kubelet creates, whatever user the agents run as.
+  securityContext: { ...edge.securityContext, runAsNonRoot: false },
+}
+
+export function buildWriter({ component, metadata, file, ...extra }: WriterSettings): object {
+  const writer = {
+    name: 'data',
+    ...SMALL_CONTAINER,
+    // With a smaller share of a busy processor, a training pod that starts later could look for the file too early.
+    resources: { ...SMALL_CONTAINER.resources, requests: { cpu: '150m', memory: '32Mi' } },
+    args: ['write-example', `--file=${DATA_DIR}/${posix.basename(file)}`, '--node=$(NODE_NAME)'],
+    env: [fromPod('NODE_NAME', 'spec.nodeName')],
+    volumeMounts: [{ name: 'data', mountPath: DATA_DIR }],
+  }
+  const data = { name: 'data', hostPath: { path: posix.dirname(file), type: 'DirectoryOrCreate' } }
+  const pod = {
+    serviceAccountName: resourceName('agent'),
+    automountServiceAccountToken: false,
+    enableServiceLinks: false,
+    dnsPolicy: 'Default',
+    hostNetwork: onlyIf('.Values.agent.hostNetwork', true),
+    imagePullSecrets: block('imagePullSecrets'),
+    nodeSelector: blockFrom('tributary.agentNodeSelector'),
+    affinity: blockFrom('tributary.agentAffinity'),
+    tolerations: block('agent.tolerations'),
+    securityContext: block('agent.podSecurityContext'),
+    ...extra.pod,
+    containers: [writer, ...(extra.containers ?? [])],
+    volumes: [data, ...(extra.volumes ?? [])],
+  }
+  // Without a label of its own, the test's DaemonSet would adopt and delete the pod that follows the test.
+  const matchLabels = { ...selectorLabels(component), [`${GROUP}/writes`]: 'example' }
+  const template = { metadata: { labels: matchLabels }, spec: pod }
+  // An offline node must not hold up the update of the others.
+  const updateStrategy = { rollingUpdate: { maxUnavailable: '100%' } }
+  const spec = { selector: { matchLabels }, updateStrategy, template }
+  return { apiVersion: 'apps/v1', kind: 'DaemonSet', metadata, spec }
+}
+
+export function exampleDataTemplate(): string {
+  const namespace = action('.Release.Namespace | quote')
+  const metadata = { name: resourceName('example'), namespace, labels: labels('example') }
+  return renderTemplate(buildWriter({ component: 'example', metadata, file: QUICK_START.file }))
+}

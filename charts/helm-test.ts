@@ -1,0 +1,192 @@
+// The hooks of `helm test`. Helm creates the three kinds, because an account that may write DeviceProfiles in this
+// namespace can read the keys. A DaemonSet writes the data and requests predictions. A pod follows both, and only reads.
+import { posix } from 'node:path'
+import { API_VERSION, GROUP, HELM_TEST_NAME as NAME } from '#crds/common/names.ts'
+import { CHECK_CONTAINER } from '#operator/helm-test/judge.ts'
+import { HAS_TLS } from './agent-protection.ts'
+import { fromPod, imageFields, labels, selectorLabels } from './common.ts'
+import { buildWriter, SMALL_CONTAINER } from './example-data.ts'
+import { action, block, blockFrom, onlyIf, plain, renderTemplate, text } from './helm.ts'
+import { QUICK_START } from './quick-start.ts'
+
+const RBAC = 'rbac.authorization.k8s.io'
+const NAMESPACE = action('.Release.Namespace | quote')
+const HAS_AGENTS = '.Values.agent.enabled'
+const ON_HOST = '.Values.agent.hostNetwork'
+const FILE = posix.join(posix.dirname(QUICK_START.file), 'helm-test.csv')
+const SELECTOR = blockFrom('tributary.testSelector')
+/** As in `tributary.testSelector`. This limit holds even if the fleet has grown since the last upgrade. */
+const MAX_NODES = 4
+/** A pod that cannot pull its image fails before Helm's own timeout of five minutes. */
+const POD_DEADLINE_SECONDS = 280
+
+const clusterMetadata = { name: NAME, labels: labels('test') }
+const metadata = { ...clusterMetadata, namespace: NAMESPACE }
+
+function buildRole(kind: 'Role' | 'ClusterRole', rules: object[]): object[] {
+  const common = { apiVersion: `${RBAC}/v1`, metadata: kind === 'Role' ? metadata : clusterMetadata }
+  const subjects = [{ kind: 'ServiceAccount', name: NAME, namespace: NAMESPACE }]
+  return [
+    { ...common, kind, rules },
+    { ...common, kind: `${kind}Binding`, roleRef: { apiGroup: RBAC, kind, name: NAME }, subjects },
+  ]
+}
+
+const access = [
+  { apiVersion: 'v1', kind: 'ServiceAccount', metadata },
+  ...buildRole('ClusterRole', [{ apiGroups: [''], resources: ['nodes'], verbs: ['list'] }]),
+  ...buildRole('Role', [
+    { apiGroups: [''], resources: ['pods'], verbs: ['list'] },
+    {
+      apiGroups: [GROUP],
+      resources: ['deviceprofiles', 'edgemodels', 'federatedrounds'],
+      resourceNames: [NAME],
+      verbs: ['get'],
+    },
+  ]),
+]
+
+/** Without the host network, a pod finds its node's agent only through a Service. */
+const localAgent = {
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata,
+  spec: {
+    selector: selectorLabels('agent'),
+    internalTrafficPolicy: 'Local',
+    ports: [{ port: plain('agent.port') }],
+  },
+}
+
+/** As for collectors, the pod gets neither the private key nor the tokens for feedback. */
+const secretKeys = (part: 'tls' | 'tokens', keys: string[]): string =>
+  onlyIf(`.Values.agent.${part}.secretName`, {
+    secret: {
+      name: text(`agent.${part}.secretName`),
+      optional: true,
+      items: keys.map((key) => ({ key, path: key })),
+    },
+  })
+
+const check = {
+  name: CHECK_CONTAINER,
+  ...SMALL_CONTAINER,
+  args: [
+    'check-example',
+    action(`printf "--model=%s.${NAME}" .Release.Namespace | quote`),
+    action(
+      `ternary "--host=$(NODE_ADDRESS)" "--host=$(TRIBUTARY_HELM_TEST_SERVICE_HOST)" (not (not ${ON_HOST})) | quote`,
+    ),
+    '--port',
+    text('agent.port'),
+    onlyIf(HAS_TLS, '--tls=true'),
+  ],
+  env: [fromPod('NODE_ADDRESS', 'status.hostIP')],
+  volumeMounts: [{ name: 'access', mountPath: '/access', readOnly: true }],
+}
+
+const daemonSet = buildWriter({
+  component: 'test',
+  metadata,
+  file: FILE,
+  pod: { enableServiceLinks: action(`not ${ON_HOST}`), affinity: blockFrom('tributary.testAffinity') },
+  containers: [onlyIf(HAS_AGENTS, check)],
+  volumes: [
+    {
+      name: 'access',
+      projected: { sources: [secretKeys('tls', ['tls.crt', 'ca.crt']), secretKeys('tokens', ['inference'])] },
+    },
+  ],
+})
+
+const resource = (kind: string, spec: object): object => ({
+  apiVersion: API_VERSION,
+  kind,
+  metadata,
+  spec,
+})
+
+const kinds = [
+  {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata,
+    binaryData: { 'model.onnx': QUICK_START.modelFile.toString('base64') },
+  },
+  resource('DeviceProfile', {
+    nodeSelector: SELECTOR,
+    datasets: [{ name: QUICK_START.dataset, hostPath: FILE }],
+  }),
+  resource('EdgeModel', {
+    ...QUICK_START.model,
+    source: { storageUri: `configmap://${NAME}/model.onnx` },
+    serving: onlyIf(HAS_AGENTS, { nodeSelector: SELECTOR }),
+  }),
+  resource('FederatedRound', {
+    ...QUICK_START.campaign,
+    modelRef: { name: NAME },
+    participants: { profiles: [NAME], perRound: MAX_NODES },
+    // A round waits for a node that is not connected, so that the status still names the node when the test fails.
+    completion: {},
+    template: { tolerations: block('agent.tolerations'), imagePullSecrets: block('imagePullSecrets') },
+  }),
+]
+
+const pod = {
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: {
+    ...metadata,
+    // The pod stays for `helm test --logs`.
+    annotations: {
+      'helm.sh/hook': 'test',
+      'helm.sh/hook-weight': '1',
+      'helm.sh/hook-delete-policy': 'before-hook-creation',
+      'helm.sh/hook-output-log-policy': 'hook-failed',
+    },
+  },
+  spec: {
+    serviceAccountName: NAME,
+    restartPolicy: 'Never',
+    activeDeadlineSeconds: POD_DEADLINE_SECONDS,
+    imagePullSecrets: block('imagePullSecrets'),
+    nodeSelector: block('operator.nodeSelector'),
+    affinity: block('operator.affinity'),
+    tolerations: block('operator.tolerations'),
+    securityContext: block('operator.podSecurityContext'),
+    containers: [
+      {
+        name: 'test',
+        ...imageFields('operator'),
+        args: ['helm-test'],
+        env: [fromPod('POD_NAMESPACE', 'metadata.namespace')],
+        resources: block('operator.resources'),
+        securityContext: block('operator.securityContext'),
+      },
+    ],
+  },
+}
+
+/**
+ * `helm test --logs` prints the log of a pod with each hook's name, and fails if there is none. All other objects are
+ * therefore one hook with the pod's name. Helm creates them in this order, so the data precedes the training pods.
+ */
+const others = {
+  apiVersion: 'v1',
+  kind: 'List',
+  metadata: {
+    name: NAME,
+    // Since 3.19, Helm also deletes a `hook-succeeded` hook when a later one fails.
+    annotations: {
+      'helm.sh/hook': 'test',
+      'helm.sh/hook-delete-policy': 'before-hook-creation,hook-succeeded',
+    },
+  },
+  items: [...access, onlyIf(`and ${HAS_AGENTS} (not ${ON_HOST})`, localAgent), daemonSet, ...kinds],
+}
+
+/** The hooks need a cluster. Otherwise `helm template | kubectl apply` would create them as ordinary objects. */
+export function helmTestTemplate(): string {
+  const hooks = [others, pod].map(renderTemplate).join('---\n')
+  return `{{- if include "tributary.seesCluster" . }}\n${hooks}{{- end }}\n`
+}
