@@ -21,8 +21,8 @@ interface HelmChart {
 
 /** A new K3s cluster has neither edge labels nor taints, and its default storage is a directory of one node. */
 export async function resembleK3s(cluster: Cluster): Promise<void> {
-  await cluster.kubectl(['label', 'node', ...edgeNodes(cluster), `${edgeRoleLabel}-`])
-  await cluster.kubectl(['taint', 'node', ...edgeNodes(cluster), `${edgeRoleLabel}-`])
+  for (const verb of edgeNodes(cluster).length > 0 ? ['label', 'taint'] : [])
+    await cluster.kubectl([verb, 'node', ...edgeNodes(cluster), `${edgeRoleLabel}-`])
   for (const { name } of cluster.nodes) await cluster.execOnNode(name, ['mkdir', '-p', `${DATA_DIR}/agent`])
   const server = cloudNode(cluster)
   const directory = `${DATA_DIR}/storage/hub`
