@@ -8,8 +8,9 @@ import {
   findPinnedVolume,
   type PersistentVolume,
 } from '#insights/diagnosis/hub-volume.ts'
+import { EDGE_LABEL, isUnschedulable } from '#insights/diagnosis/placement.ts'
 import { DEFAULT_SYSTEM_NAMESPACE, type SystemState } from '#insights/snapshot.ts'
-import type { KubeClient } from '#operator/kube/api.ts'
+import type { KubeClient, ListPage } from '#operator/kube/api.ts'
 import { apiServices, type Lease, leases, nodes, type Pod, pods } from '#operator/kube/resources.ts'
 import { type KubeObject, resourceType } from '#operator/kube/types.ts'
 
@@ -36,16 +37,23 @@ export async function readSystem(client: KubeClient): Promise<SystemState> {
   const found = await orUndefined(client.listAll(pods, { namespace, labelSelector }))
   // Without a lease, an empty list may only mean that the chart is installed in another namespace.
   if (!lease && !found?.length) return {}
-  const [agents, unreadyNodes, pinnedVolume, apiService] = await Promise.all([
-    orUndefined(client.list(pods, { namespace, labelSelector: AGENT_SELECTOR, limit: 1 })),
+  const [hasAgents, hasCloudNode, unreadyNodes, pinnedVolume, apiService] = await Promise.all([
+    hasAny(client.list(pods, { namespace, labelSelector: AGENT_SELECTOR, limit: 1 })),
+    found?.some(isUnschedulable) ? hasNode(client, `!${EDGE_LABEL}`) : undefined,
     listUnreadyNodes(client, found ?? []),
     readPinnedVolume(client, found ?? []),
     orUndefined(readApiService(client)),
   ])
-  // A filtered page may be empty although later ones are not.
-  const hasAgents = agents && (agents.items.length > 0 || agents.continueToken !== undefined)
-  return { namespace, lease, pods: found, unreadyNodes, hasAgents, pinnedVolume, apiService }
+  return { namespace, lease, pods: found, unreadyNodes, hasAgents, hasCloudNode, pinnedVolume, apiService }
 }
+
+/** Returns undefined if the nodes cannot be listed. */
+export const hasNode = (client: KubeClient, selector: string): Promise<boolean | undefined> =>
+  hasAny(client.list(nodes, { labelSelector: selector, limit: 1 }))
+
+/** A filtered page may be empty although later ones are not. */
+const hasAny = (listing: Promise<ListPage<unknown>>): Promise<boolean | undefined> =>
+  orUndefined(listing.then(({ items, continueToken }) => items.length > 0 || continueToken !== undefined))
 
 export async function findSystemNamespace(client: KubeClient): Promise<string> {
   return (await findLease(client))?.metadata.namespace ?? DEFAULT_SYSTEM_NAMESPACE

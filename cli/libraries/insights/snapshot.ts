@@ -35,6 +35,7 @@ export interface SystemPod {
     | {
         nodeName?: string | undefined
         nodeSelector?: Record<string, string> | undefined
+        affinity?: { nodeAffinity?: NodeAffinity } | undefined
         volumes?: readonly PodVolume[] | undefined
       }
     | undefined
@@ -45,6 +46,14 @@ export interface SystemPod {
         containerStatuses?: readonly ContainerStatus[] | undefined
       }
     | undefined
+}
+
+interface NodeAffinity {
+  requiredDuringSchedulingIgnoredDuringExecution?: { nodeSelectorTerms: readonly NodeSelectorTerm[] }
+}
+
+export interface NodeSelectorTerm {
+  matchExpressions?: readonly { key: string; operator: string; values?: readonly string[] }[]
 }
 
 export interface PodVolume {
@@ -93,6 +102,8 @@ export interface SystemState {
   pods?: readonly SystemPod[] | undefined
   /** The nodes of `pods` that are known not to be Ready. */
   unreadyNodes?: readonly { name: string; since?: string | undefined }[] | undefined
+  /** Whether any node lacks the edge label. It is read only if one of `pods` cannot be scheduled. */
+  hasCloudNode?: boolean | undefined
   /** Whether any agent pod exists. */
   hasAgents?: boolean | undefined
   /** Set if the hub's volume is known to tie it to one node. */

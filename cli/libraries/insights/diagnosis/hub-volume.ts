@@ -1,5 +1,5 @@
 // Finds out whether the hub's volume is on the disk of one node, as with K3s' default storage class.
-import type { Metadata, PinnedVolume, PodVolume, SystemPod } from '../snapshot.ts'
+import type { Metadata, NodeSelectorTerm, PinnedVolume, PodVolume, SystemPod } from '../snapshot.ts'
 
 export interface Claim {
   metadata: Metadata & { annotations?: Record<string, string> | undefined }
@@ -7,11 +7,7 @@ export interface Claim {
 }
 
 export interface PersistentVolume {
-  spec?: { nodeAffinity?: { required?: { nodeSelectorTerms: readonly Term[] } } } | undefined
-}
-
-interface Term {
-  matchExpressions?: readonly { key: string; operator: string; values?: readonly string[] }[]
+  spec?: { nodeAffinity?: { required?: { nodeSelectorTerms: readonly NodeSelectorTerm[] } } } | undefined
 }
 
 const HOSTNAME = 'kubernetes.io/hostname'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { aCampaign, aNode, T0 } from '#operator/testing/builders.ts'
-import type { Campaign } from '../snapshot.ts'
+import type { Campaign, SystemState } from '../snapshot.ts'
 import { HEALTHY, HUB_AWAY, inRound, summarize } from '../testing/diagnosis.ts'
 import {
   at,
@@ -194,6 +194,51 @@ describe('the hub', () => {
     expect(summarize({ campaigns: [full, zoned], models })).toEqual([
       'Critical DiskFull Hub > digits VolumeAlmostFull > digits DiskFull',
       'Critical DiskFull FederatedRound',
+    ])
+  })
+})
+
+describe('pods that cannot be scheduled', () => {
+  const key = 'node-role.kubernetes.io/edge'
+  const avoidsEdge = { matchExpressions: [{ key, operator: 'DoesNotExist' }] }
+  const needsGpu = { matchExpressions: [{ key: 'gpu', operator: 'Exists' }] }
+  const diagnosePods = (nodeSelectorTerms: (typeof avoidsEdge)[], changes: SystemState) => {
+    const conditions = [{ type: 'PodScheduled', status: 'False', message: '0/1 nodes are available' }]
+    const nodeAffinity = { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } }
+    const pods = ['operator', 'hub'].map((component) => ({
+      ...systemPod(component, { conditions }),
+      spec: { affinity: { nodeAffinity } },
+    }))
+    return diagnose(fleet({ system: system({ pods, lease: undefined, apiService: 'Absent', ...changes }) }))
+  }
+
+  it.each([
+    ['any node', undefined, 'NODE'],
+    ["the node of the hub's volume", { node: 'pi-1', storage: 'local-path' }, 'pi-1'],
+  ])('need the edge label removed from %s if all nodes have it', (_, pinnedVolume, node) => {
+    const findings = diagnosePods([avoidsEdge], { hasCloudNode: false, pinnedVolume })
+    const step = {
+      next: expect.stringMatching(/^Every node has the label.*values-one-node\.yaml/) as string,
+      command: `kubectl label node ${node} ${key}-`,
+    }
+    expect(findings).toMatchObject([
+      { reason: 'OperatorDown', ...step },
+      { reason: 'HubUnreachable', ...step },
+    ])
+    expect(JSON.stringify(findings)).not.toMatch(/APIService|volume/)
+  })
+
+  it.each([
+    ['a node lacks the label', [avoidsEdge], true],
+    ['the user may not list nodes', [avoidsEdge], undefined],
+    ['they have no affinity', [], false],
+    ['they have another affinity', [needsGpu], false],
+    ['their affinity allows some edge nodes', [avoidsEdge, needsGpu], false],
+  ])("refer to the scheduler's message if %s", (_, terms, hasCloudNode) => {
+    const findings = diagnosePods(terms, { hasCloudNode })
+    expect(findings.map(({ next, detail }) => `${next} ${detail}`)).toEqual([
+      expect.stringMatching(/^No node accepts the operator's pod.*message names.*0\/1 nodes/),
+      expect.stringMatching(/^No node accepts the hub's pod.*message names.*0\/1 nodes/),
     ])
   })
 })

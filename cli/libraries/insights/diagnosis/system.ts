@@ -10,6 +10,7 @@ import {
   type SystemState,
 } from '../snapshot.ts'
 import { describePinnedVolume } from './hub-volume.ts'
+import { adviseCloudNode, adviseScheduling, isUnschedulable, type Step } from './placement.ts'
 import { type Problem, type Scope, toFinding } from './symptom.ts'
 
 export interface SystemDiagnosis {
@@ -145,7 +146,7 @@ function checkOperator(system: SystemState, now: number): Problem | undefined {
   if (!hasNoPod && !isExpired) return undefined
   const lease = renewTime ? [`its lease was last renewed at ${renewTime.replace(/\.\d+/, '')}`] : []
   const pod = hasNoPod ? [states[0]?.message ?? 'it has no pod'] : []
-  const [next, command] = chooseOperatorStep(system, states)
+  const { next, command } = chooseOperatorStep(system, states)
   return {
     reason: 'OperatorDown',
     advice: critical(`The operator is down. ${STALE}`, next, command),
@@ -155,15 +156,18 @@ function checkOperator(system: SystemState, now: number): Problem | undefined {
   }
 }
 
-function chooseOperatorStep({ pods }: SystemState, states: (PodState | undefined)[]): [string, string] {
-  if (pods && states.length === 0)
-    return [
-      "Check the replicas and events of the operator's Deployment.",
-      'kubectl describe deployment -n {system} tributary-operator',
-    ]
+function chooseOperatorStep(system: SystemState, states: (PodState | undefined)[]): Step {
+  if (system.pods && states.length === 0)
+    return {
+      next: "Check the replicas and events of the operator's Deployment.",
+      command: 'kubectl describe deployment -n {system} tributary-operator',
+    }
   if (states.includes(undefined))
-    return ["Its pod runs but does not lead: read the operator's log.", OPERATOR_LOG]
-  return states[0]?.nodes ? [CHECK_NODE, DESCRIBE_NODE] : ["Check the operator's pod.", DESCRIBE_OPERATOR]
+    return { next: "Its pod runs but does not lead: read the operator's log.", command: OPERATOR_LOG }
+  if (states[0]?.nodes) return { next: CHECK_NODE, command: DESCRIBE_NODE }
+  const [pod] = listPods(system, 'operator')
+  if (!pod || !isUnschedulable(pod)) return { next: "Check the operator's pod.", command: DESCRIBE_OPERATOR }
+  return adviseCloudNode(pod, system) ?? { next: adviseScheduling('operator'), command: DESCRIBE_OPERATOR }
 }
 
 function checkHub(system: SystemState, isOperatorDown: boolean): Problem | undefined {
@@ -172,7 +176,7 @@ function checkHub(system: SystemState, isOperatorDown: boolean): Problem | undef
   const cause = describeOutage('down')
   if (pod) {
     const state = checkPod(pod, system)
-    const step = state && chooseHubStep(state, pod, system)
+    const step = state && (adviseCloudNode(pod, system) ?? chooseHubStep(state, pod, system))
     return state && { reason: 'HubUnreachable', ...state, advice: { ...base, ...step, cause } }
   }
   // If an operator leads without a pod, both programs may be running outside the cluster.
@@ -194,6 +198,7 @@ function chooseHubStep(
   }
   if (pinned && !pod.spec?.nodeName)
     return { next: `Check that the volume's node can run the hub. ${pinned}` }
+  if (isUnschedulable(pod)) return { next: adviseScheduling('hub') }
   if (exit === undefined) return {}
   const command = `${HUB_LOG} --previous`
   return exit === 'OOMKilled'
