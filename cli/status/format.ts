@@ -2,6 +2,7 @@
 import { countOf } from '#util/text/count.ts'
 import { SHARED_NODES_LABEL } from '#crds/common/names.ts'
 import { refersToMessage } from '#crds/problems/advice.ts'
+import { EDGE_LABEL } from '#insights/diagnosis/placement.ts'
 import { describeScores } from '#insights/evaluators.ts'
 import { type Finding, SEVERITIES } from '#insights/finding.ts'
 import { describeParticipation } from '#insights/participation.ts'
@@ -16,6 +17,18 @@ import type { FleetSummary, ObjectRow } from './summary.ts'
 /** Together, about 50 lines. */
 const LIMITS = { detailed: 2, brief: 5, campaigns: 6, others: 3, names: 3 }
 
+const AGENTS_WITHOUT_NODES = {
+  NoEdgeNode: [
+    'No node is an edge node, so no agent runs. Unless you use only sites, label each edge node:',
+    `  kubectl label node NODE ${EDGE_LABEL}=true`,
+    'By default, the operator and the hub need one node without that label.',
+  ],
+  NoMatchingNode: [
+    'No node can run an agent. Unless you use only sites, check that your edge nodes are online, and that their labels',
+    "and taints match the chart's agent.nodeSelector, agent.affinity and agent.tolerations.",
+  ],
+}
+
 export function formatStatus(summary: FleetSummary, view: View, isWide: boolean): string {
   const { campaigns, models, profiles, budgets = [], findings } = summary
   const limit = (count: number): number => (isWide ? Infinity : count)
@@ -24,6 +37,7 @@ export function formatStatus(summary: FleetSummary, view: View, isWide: boolean)
   const sections = [
     [...formatHeadline(summary), ...formatInstallation(summary, view, limit(LIMITS.names))],
     ...(isWide ? findings.map((finding) => formatFinding([finding], view)) : formatUrgent(findings, view)),
+    summary.agentsWithoutNodes ? AGENTS_WITHOUT_NODES[summary.agentsWithoutNodes] : [],
     formatObjects('Campaigns', campaigns, view, limit(LIMITS.campaigns)),
     formatObjects('Models', models, view, limit(LIMITS.others)),
     formatObjects('Profiles', profiles, view, limit(LIMITS.others)),

@@ -1,11 +1,14 @@
-// Reads the facts that `status` shows but does not rate: the last backup, and the namespaces that do not share nodes safely.
+// Reads the facts that `status` shows but does not rate: the last backup, agents without a node, and the namespaces that
+// do not share nodes safely.
 import { BACKUP_LEASE, SHARED_NODES_LABEL } from '#crds/common/names.ts'
+import { EDGE_LABEL, hasDefaultAffinity } from '#insights/diagnosis/placement.ts'
 import { DEFAULT_SYSTEM_NAMESPACE } from '#insights/snapshot.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { ApiError } from '#operator/kube/errors.ts'
-import { leases, namespaces } from '#operator/kube/resources.ts'
+import { type DaemonSet, daemonSets, leases, namespaces } from '#operator/kube/resources.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import type { Fleet } from '../cluster/fleet.ts'
+import { hasNode } from '../cluster/system.ts'
 
 export type LastBackup =
   | { state: 'Recorded'; time: string }
@@ -13,18 +16,25 @@ export type LastBackup =
   | { state: 'Forbidden' }
   | { state: 'Unknown'; message: string }
 
+type ObservedDaemonSet = DaemonSet & {
+  status?: { observedGeneration?: number; desiredNumberScheduled: number }
+}
+
 export interface InstallationFacts {
   lastBackup: LastBackup
+  /** Set if the agents' DaemonSet selects no node. That is no finding, because a cluster with only sites needs no agent. */
+  agentsWithoutNodes?: 'NoEdgeNode' | 'NoMatchingNode' | undefined
   /** Namespaces with a campaign or profile that lack SHARED_NODES_LABEL. Null if the namespaces cannot be read. */
   namespacesWithoutSharedNodesLabel: string[] | null
 }
 
 export async function readInstallationFacts(client: KubeClient, fleet: Fleet): Promise<InstallationFacts> {
-  const [lastBackup, unlabeled] = await Promise.all([
+  const [lastBackup, agentsWithoutNodes, unlabeled] = await Promise.all([
     readLastBackup(client, fleet.system?.namespace),
+    checkAgents(client, fleet.system?.namespace).catch(() => undefined),
     listUnlabeledNamespaces(client, fleet).catch(() => null),
   ])
-  return { lastBackup, namespacesWithoutSharedNodesLabel: unlabeled }
+  return { lastBackup, agentsWithoutNodes, namespacesWithoutSharedNodesLabel: unlabeled }
 }
 
 async function readLastBackup(client: KubeClient, namespace: string | undefined): Promise<LastBackup> {
@@ -38,6 +48,21 @@ async function readLastBackup(client: KubeClient, namespace: string | undefined)
     if (error instanceof ApiError && error.status === 403) return { state: 'Forbidden' }
     return { state: 'Unknown', message: getErrorMessage(error) }
   }
+}
+
+async function checkAgents(
+  client: KubeClient,
+  namespace = DEFAULT_SYSTEM_NAMESPACE,
+): Promise<InstallationFacts['agentsWithoutNodes']> {
+  const agents: ObservedDaemonSet | undefined = await client.get(daemonSets, {
+    namespace,
+    name: 'tributary-agent',
+  })
+  if (agents?.status?.desiredNumberScheduled !== 0) return undefined
+  if (agents.status.observedGeneration !== agents.metadata.generation) return undefined
+  const pod = agents.spec?.template.spec
+  const needsOnlyLabel = !pod?.nodeSelector && hasDefaultAffinity(pod, 'Exists')
+  return needsOnlyLabel && (await hasNode(client, EDGE_LABEL)) === false ? 'NoEdgeNode' : 'NoMatchingNode'
 }
 
 async function listUnlabeledNamespaces(client: KubeClient, fleet: Fleet): Promise<string[]> {

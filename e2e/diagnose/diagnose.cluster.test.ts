@@ -3,10 +3,10 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { type AddressInfo, createServer } from 'node:net'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
 import { run } from '#build/common/run.ts'
 import { toolPath } from '#build/tools/tools.ts'
-import { renderChart } from '#charts/testing/helm.ts'
+import { type Rendered, renderChart } from '#charts/testing/helm.ts'
 import { BACKUP_LEASE, GROUP, SHARED_NODES_LABEL } from '#crds/common/names.ts'
 import { createKubectl, type Kubectl } from '#crds/testing/cluster.ts'
 import { minimalModel, minimalRound } from '#crds/testing/manifests.ts'
@@ -17,7 +17,7 @@ import type { Comparison } from '#insights/comparison/comparison.ts'
 import { campaign, condition, metadata, record, rounds } from '#insights/testing/objects.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 import { campaignRecords, edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
-import { events, leases, namespaces, nodes, pods } from '#operator/kube/resources.ts'
+import { daemonSets, events, leases, namespaces, nodes, pods } from '#operator/kube/resources.ts'
 import { ClusterReader } from '#cli/cluster/reader.ts'
 import { readRecords } from '#cli/cluster/records.ts'
 import { complete } from '#cli/completion/complete.ts'
@@ -41,6 +41,7 @@ const VIEWER = ['--as', 'viewer', '-n', 'plant']
 let server: ApiServer
 let kubectl: Kubectl
 let reader: ClusterReader
+let chart: Rendered[]
 
 async function create(
   type: ResourceType<KubeObject>,
@@ -74,8 +75,9 @@ beforeAll(async () => {
   kubectl = createKubectl(server)
   reader = new ClusterReader({ kubeconfig: server.kubeconfig, requestTimeout: 60 })
   for (const name of ['plant', 'city', 'fl']) await create(namespaces, '', { metadata: { name } })
+  chart = await renderChart()
   // No controller aggregates roles here, so the viewer is bound to the parts of `view`.
-  const roles = (await renderChart()).filter(
+  const roles = chart.filter(
     ({ metadata: { labels } }) => labels['rbac.authorization.k8s.io/aggregate-to-view'],
   )
   await kubectl(['apply', '--filename=-'], { apiVersion: 'v1', kind: 'List', items: roles })
@@ -199,6 +201,88 @@ describe('status', () => {
     expect((await tributary('status', '--as', 'viewer', '-n', 'city')).errors).toContain(
       'role view in namespace city',
     )
+  })
+})
+
+describe('status of a fresh installation', () => {
+  const EDGE = 'node-role.kubernetes.io/edge'
+  const AGENTS = { namespace: 'fl', name: 'tributary-agent' }
+  const status = (...args: string[]) => tributary('status', '-n=default', '--fail-on=warning', ...args)
+  const findWorkload = (name: string) =>
+    chart.find(({ metadata: each, spec }) => each.name === name && spec?.template)?.spec
+  const createNode = (labels: Record<string, string>) =>
+    reader.client.create(nodes, { apiVersion: 'v1', kind: 'Node', metadata: { name: 'only', labels } })
+
+  /** No controller runs here, so the test writes the status. */
+  async function createAgents(pod: object, changes: object): Promise<void> {
+    const agents = findWorkload(AGENTS.name)
+    const template = agents?.template
+    const spec = {
+      selector: agents?.['selector'],
+      template: { ...template, spec: { ...template?.spec, ...pod } },
+    }
+    const counts = {
+      currentNumberScheduled: 0,
+      desiredNumberScheduled: 0,
+      numberMisscheduled: 0,
+      numberReady: 0,
+    }
+    await create(daemonSets, 'fl', { metadata: AGENTS, spec }, { ...counts, ...changes })
+  }
+
+  afterEach(async () => {
+    await kubectl(['delete', 'daemonsets,pods,nodes', '--all', '-n=fl', '--wait=false'])
+    await renewLease(0)
+  })
+
+  it('says how to label an edge node, without failing', async () => {
+    await createNode({})
+    expect((await status()).out).not.toContain('No node')
+    await createAgents({}, {})
+    const result = await status()
+    expect(result.status).toBe(0)
+    expect(result.out).toMatch(/^No node is an edge node.*\n {2}kubectl label node NODE \S+\/edge=true$/m)
+    const viewer = await tributary('status', ...VIEWER)
+    expect([viewer.status, viewer.errors, viewer.out.includes('No node')]).toEqual([0, '', false])
+  })
+
+  it.each([
+    ['no node has the label', {}, {}, {}, 'NoEdgeNode'],
+    ['a node has the label, but is not selected', { [EDGE]: 'true' }, {}, {}, 'NoMatchingNode'],
+    ['the selector is custom', {}, { nodeSelector: { site: 'a' } }, {}, 'NoMatchingNode'],
+    ['a node is selected', { [EDGE]: '' }, {}, { desiredNumberScheduled: 1 }, undefined],
+    ["the DaemonSet's status is stale", {}, {}, { observedGeneration: 0 }, undefined],
+  ])('reports whether agents have a node if %s', async (...[, labels, pod, changes, expected]) => {
+    await createNode(labels)
+    await createAgents(pod, changes)
+    const summary = JSON.parse((await status('-o=json')).out) as FleetSummary
+    expect([summary.agentsWithoutNodes, summary.findings]).toEqual([expected, []])
+  })
+
+  it.each([
+    [{ [EDGE]: 'true' }, `kubectl label node NODE ${EDGE}-`],
+    [{}, 'Message:  pod'],
+  ])('explains unschedulable pods on one node with the labels %j', async (labels, expected) => {
+    await createNode(labels)
+    await renewLease(700_000)
+    for (const name of ['tributary-operator', 'tributary-hub']) {
+      const { metadata: of, spec } = findWorkload(name)?.template ?? {}
+      const pod = { affinity: spec?.['affinity'], containers: [{ name: 'main', image: 'none' }] }
+      const ref = { apiVersion: 'v1', kind: 'Pod', metadata: { ...of, name, namespace: 'fl' } }
+      const conditions = [{ type: 'PodScheduled', status: 'False', message: '0/1 nodes are available' }]
+      await kubectl(['create', '--filename=-'], { ...ref, spec: pod })
+      await kubectl([
+        'patch',
+        'pod',
+        name,
+        '-n=fl',
+        '--subresource=status',
+        `--patch=${JSON.stringify({ status: { conditions } })}`,
+      ])
+    }
+    const { out } = await status()
+    expect(out.split(expected)).toHaveLength(3)
+    expect(out).not.toContain('APIService')
   })
 })
 
