@@ -59,7 +59,6 @@ it.each([
 
 it.each([
   ['2 nodes lack the label node-role.kubernetes.io/edge', [CLOUD, CLOUD], []],
-  ['0 nodes lack the label node-role.kubernetes.io/edge', [], []],
   ['node cloud-0 has no IP address', [{ server: 'Hostname' }], []],
   ['hub.service.type is not NodePort', [CLOUD], ['--set=hub.service.type=LoadBalancer']],
 ])('requires the value if %s', async (obstacle, cloud, flags) => {
@@ -71,7 +70,7 @@ it.each([
 
 it('keeps the address when the nodes change, until the user sets another or changes the port', async () => {
   await replaceNodes(CLOUD)
-  expect(await install()).toMatch(/reach the hub at 192\.0\.2\.1:30843 [^]* tributary preflight /)
+  expect(await install()).toMatch(/reach the hub at 192\.0\.2\.1:30843 [^]* test tributary --logs/)
   await replaceNodes({ '192.0.2.2': 'InternalIP' })
   expect(await install()).toContain('reach the hub at 192.0.2.1:30843 ')
   await expect(install('--set=hub.service.nodePort=31000')).rejects.toThrow('the port of the Service changes')

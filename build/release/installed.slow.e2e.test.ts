@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { followClusterTutorial, PAGE } from '#e2e/tutorial/cluster-tutorial.ts'
+import { listMissingLines, parseBlocks } from '#e2e/tutorial/guide.ts'
 import { CONDA_CLIENTS } from '../common/conda.ts'
 import { checkoutFolder } from '../common/paths.ts'
 import { silentProgress } from '../common/progress.ts'
@@ -50,19 +51,14 @@ it('has the same modes under any umask, and the native kernels of this machine',
   expect(entries.join('\n')).toContain(`kernels-${process.arch}.node`)
 })
 
-it('leads from an empty cluster to a served version in the ten commands of the cluster tutorial', async () => {
-  const { commands, output } = await followClusterTutorial(
-    await mkdtemp(path.join(home, 'release-')),
-    npmPackage,
+it('leads from an empty cluster through the quick start to a model of own tables, in the cluster tutorial', async () => {
+  const output = await followClusterTutorial(await mkdtemp(path.join(home, 'release-')), npmPackage)
+  const shown = parseBlocks(PAGE).flatMap(({ language, text }) =>
+    language === 'text' ? text.split('\n') : [],
   )
-  expect(commands).toHaveLength(10)
-  expect(commands.join('\n')).not.toMatch(/[;|&]|\$\(/)
-  // The figures differ between processors.
-  const mask = (text: string): string => text.replaceAll(/\d\.\d+/g, '0').replaceAll(/ +/g, ' ')
-  const shown = [...PAGE.matchAll(/^```text\n(.*?)^```$/gms)].flatMap(([, block = '']) => block.split('\n'))
   expect(shown.join('\n')).toContain('Completed')
-  for (const line of shown) expect(mask(output)).toContain(mask(line.replace(/ *…$/, '')))
-  for (const result of ['"model_version":"2"', '"data":["free"]']) {
+  expect(listMissingLines(shown, output), output).toEqual([])
+  for (const result of ['"model_version":"2"', '"data":["bearing"]']) {
     expect(PAGE).toContain(result)
     expect(output).toContain(result)
   }

@@ -1,19 +1,18 @@
-// Runs the commands of docs/tutorial-cluster.md verbatim on an empty cluster of its own. Only `ssh` is replaced.
+// Runs the commands of docs/tutorial-cluster.md verbatim on an empty cluster of its own. `ssh` is replaced, and
+// `make release` builds only the files that the page uses.
 import { readFileSync } from 'node:fs'
-import { copyFile, rename } from 'node:fs/promises'
+import { copyFile, mkdir, rename, symlink } from 'node:fs/promises'
 import path from 'node:path'
-import { binFolder } from '#build/common/paths.ts'
+import { binFolder, checkoutFolder } from '#build/common/paths.ts'
 import { silentProgress } from '#build/common/progress.ts'
 import { run } from '#build/common/run.ts'
-import { toImageArchitecture } from '#build/images/platform.ts'
-import { getK3sBundleName, writeK3sBundles } from '#build/release/k3s.ts'
-import { packChart, releaseFiles } from '#build/release/release.ts'
+import { getK3sBundleName } from '#build/release/k3s.ts'
+import { releaseFiles } from '#build/release/release.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { defaultTopology, type Topology } from '#e2e/cluster/topology.ts'
-import { ensureImages } from '#e2e/images/ensure.ts'
-import { waitForRollout } from '#e2e/product/campaign-status.ts'
 import { clusterDown, clusterUp } from '#e2e/product/up.ts'
-import { installFromDataDir, resembleK3s } from './k3s.ts'
+import { parseBlocks, writeOwnTables } from './guide.ts'
+import { ARCHITECTURE, importFromDataDir, resembleK3s, writeBundles } from './k3s.ts'
 
 export const PAGE = readFileSync(new URL('../../docs/tutorial-cluster.md', import.meta.url), 'utf8')
 
@@ -28,55 +27,42 @@ const TOPOLOGY: Topology = {
   ],
 }
 
-export interface TutorialResult {
-  /** The commands after which every node served the trained version. */
-  readonly commands: readonly string[]
-  readonly output: string
-}
+const BLOCKS = parseBlocks(PAGE).flatMap(({ language, text }) => (language === 'sh' ? [text] : []))
 
-const listBlocks = (text: string): string[] =>
-  [...text.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, block = '']) => block)
-
-/** `folder` is an empty directory, and `npmPackage` the path of the packed CLI. */
-export async function followClusterTutorial(folder: string, npmPackage: string): Promise<TutorialResult> {
-  await writeRelease(folder, npmPackage)
-  const [setUp = '', rest = ''] = PAGE.split(/^## 4\. .*$/m)
-  const commands = listBlocks(setUp).join('').trim().split('\n')
+/** `folder` is an empty directory, and `npmPackage` the path of the packed CLI. Returns the commands' output. */
+export async function followClusterTutorial(folder: string, npmPackage: string): Promise<string> {
+  for (const name of ['charts', 'examples'])
+    await symlink(path.join(checkoutFolder, name), path.join(folder, name))
+  await writeOwnTables(folder)
   await clusterDown(silentProgress, CLUSTER)
   try {
     const cluster = await clusterUp(silentProgress, { name: CLUSTER, topology: TOPOLOGY })
     await resembleK3s(cluster)
     let output = ''
-    for (const command of commands) {
-      // K3s installs in the background. This is the latest moment at which the tutorial must still work.
-      const installing = command.startsWith('tributary preflight')
-        ? installFromDataDir(cluster, folder)
-        : undefined
-      const [text] = await Promise.all([runCommand(cluster, folder, command), installing])
-      output += text
+    for (const command of BLOCKS.flatMap((block) =>
+      block.startsWith('ssh ') ? block.split('\n') : [block],
+    )) {
+      if (command.includes('helm install')) await importFromDataDir(cluster)
+      if (command === 'make release') await writeRelease(path.join(folder, 'dist/release'), npmPackage)
+      else output += await runCommand(cluster, folder, command)
     }
-    await waitForRollout(cluster, { namespace: 'default', name: 'traffic-forecast' }, TIMEOUT_MS, 'v2')
-    for (const block of listBlocks(rest)) output += await runLocally(cluster, folder, block)
-    return { commands, output }
+    return output
   } finally {
     await clusterDown(silentProgress, CLUSTER)
   }
 }
 
 /** Writes the files of a release that the page uses. All nodes have this machine's processor, whatever the names say. */
-export async function writeRelease(folder: string, npmPackage: string): Promise<void> {
-  const architecture = toImageArchitecture(process.arch)
-  const chart = path.join(folder, releaseFiles.chart)
+async function writeRelease(folder: string, npmPackage: string): Promise<void> {
+  await mkdir(folder, { recursive: true })
   await copyFile(npmPackage, path.join(folder, releaseFiles.tool))
-  await packChart(chart)
-  await ensureImages(silentProgress)
-  await writeK3sBundles({ folder, architecture, chart, mtime: new Date(0) })
+  await writeBundles(folder)
   for (const [role, named] of [
     ['server', 'amd64'],
     ['edge', 'arm64'],
   ] as const)
     await rename(
-      path.join(folder, getK3sBundleName(role, architecture)),
+      path.join(folder, getK3sBundleName(role, ARCHITECTURE)),
       path.join(folder, getK3sBundleName(role, named)),
     )
 }

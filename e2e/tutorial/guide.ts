@@ -1,9 +1,14 @@
 // Reads the examples of a page in docs/guides, and compares the output that it shows with real output.
 import { readFileSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { parse } from 'yaml'
 import { binFolder } from '#build/common/paths.ts'
 import { run } from '#build/common/run.ts'
 import { CLI_PROGRAM } from '#cli/testing/entry.ts'
+
+/** The edge nodes of the cluster tutorial. */
+export const OWN_NODES = ['pi-1', 'pi-2']
 
 export interface Block {
   readonly language: string
@@ -21,9 +26,11 @@ export interface Manifest {
   readonly spec: object
 }
 
+export const readBlocks = (guide: string): Block[] =>
+  parseBlocks(readFileSync(new URL(`../../docs/guides/${guide}.md`, import.meta.url), 'utf8'))
+
 /** Removes the indentation that blocks have inside a list. */
-export function readBlocks(guide: string): Block[] {
-  const page = readFileSync(new URL(`../../docs/guides/${guide}.md`, import.meta.url), 'utf8')
+export function parseBlocks(page: string): Block[] {
   return [...page.matchAll(/^( *)```(\w*)\n(.*?)^\1```$/gms)].map(
     ([, indent = '', language = '', text = '']) => ({
       language,
@@ -50,7 +57,13 @@ export function findCommand(guide: string, start: string): Command {
 /** Returns the standard output, and throws if the command fails. */
 export function runCommand(command: string, cwd: string, kubeconfig = '/dev/null'): Promise<string> {
   const script = `PATH=$TOOLS:$PATH; tributary() { "$NODE" "$CLI_PROGRAM" "$@"; }\n${command}`
-  const environment = { TOOLS: binFolder, NODE: process.execPath, CLI_PROGRAM, KUBECONFIG: kubeconfig }
+  const environment = {
+    TOOLS: binFolder,
+    NODE: process.execPath,
+    CLI_PROGRAM,
+    KUBECONFIG: kubeconfig,
+    no_proxy: '*',
+  }
   return run('bash', ['--norc', '-o', 'pipefail', '-euc', script], { cwd, environment, timeoutMs: 600_000 })
 }
 
@@ -80,4 +93,13 @@ export function listMissingLines(shown: readonly string[], output: string): stri
     text.replaceAll(/\b[\da-f]{8,}\b|\(\d+[smhd]\w*\)|\d[\d.]*/g, '0').replaceAll(/\s+/g, ' ')
   const masked = mask(output)
   return shown.filter((line) => !line.split('…').every((part) => masked.includes(mask(part).trim())))
+}
+
+/** Writes the tables that the reader of the cluster tutorial brings. Each has a column `state`. */
+export async function writeOwnTables(folder: string): Promise<void> {
+  for (const [index, node] of OWN_NODES.entries()) {
+    const speeds = Array.from({ length: 300 }, (_, row) => (row * 37 + index * 11) % 101)
+    const rows = speeds.map((speed, row) => `${speed},${(row * 53) % 17},${speed < 30 ? 'jammed' : 'free'}\n`)
+    await writeFile(join(folder, `${node}.csv`), ['speed,trucks,state\n', ...rows].join(''))
+  }
 }

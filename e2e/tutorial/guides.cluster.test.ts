@@ -14,7 +14,15 @@ import type { Campaign } from '#insights/snapshot.ts'
 import { reconciled, record, rounds } from '#insights/testing/objects.ts'
 import { findFreePorts } from '#local/free-ports.ts'
 import { aCampaign, aNode } from '#operator/testing/builders.ts'
-import { findCommand, listMissingLines, readCommands, readPrivacyCampaigns, runCommand } from './guide.ts'
+import {
+  findCommand,
+  listMissingLines,
+  OWN_NODES,
+  readCommands,
+  readPrivacyCampaigns,
+  runCommand,
+  writeOwnTables,
+} from './guide.ts'
 
 const TUTORIAL = readFileSync(new URL('../../docs/tutorial-cluster.md', import.meta.url), 'utf8')
 /** These need a running MLflow or hub, so cli/export/export.slow.cluster.test.ts and e2e/rotation run them. */
@@ -24,7 +32,7 @@ const RENDER = `helm template --api-versions monitoring.coreos.com/v1 --set hub.
 
 let server: ApiServer
 let kubectl: Kubectl
-let nodes: string[]
+const nodes = OWN_NODES
 
 const run = (command: string): Promise<string> => runCommand(command, server.folder, server.kubeconfig)
 const create = (...items: object[]) =>
@@ -33,9 +41,9 @@ const create = (...items: object[]) =>
 beforeAll(async () => {
   server = await shareApiServer()
   kubectl = createKubectl(server)
-  const [, ...commands] = /^(tributary new .*?)$.*^(kubectl apply .*?)$/ms.exec(TUTORIAL) ?? []
+  const [, ...commands] = /^(tributary init .*?)$.*^(kubectl apply .*?)$/ms.exec(TUTORIAL) ?? []
+  await writeOwnTables(server.folder)
   for (const command of commands) await run(command)
-  nodes = commands[0]?.split('--devices ')[1]?.split(' ') ?? []
   await create(
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } },
     ...nodes.map((name) => ({ apiVersion: 'v1', kind: 'Node', metadata: { name } })),

@@ -2,12 +2,18 @@
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { parse } from 'yaml'
+import { silentProgress } from '#build/common/progress.ts'
 import { run } from '#build/common/run.ts'
+import { toImageArchitecture } from '#build/images/platform.ts'
+import { getK3sBundleName, writeK3sBundles } from '#build/release/k3s.ts'
+import { packChart, releaseFiles } from '#build/release/release.ts'
 import { toolPath } from '#build/tools/tools.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { edgeRoleLabel } from '#e2e/cluster/topology.ts'
+import { ensureImages } from '#e2e/images/ensure.ts'
 import { cloudNode, edgeNodes } from '#e2e/product/install.ts'
 
+export const ARCHITECTURE = toImageArchitecture(process.arch)
 const DATA_DIR = '/var/lib/rancher/k3s'
 
 interface HelmChart {
@@ -51,10 +57,36 @@ export async function resembleK3s(cluster: Cluster): Promise<void> {
   await cluster.kubectl(['create', '--filename=-'], { input })
 }
 
-/** Imports the archives in each node's images directory, then installs the server's HelmChart as K3s' job would. */
-export async function installFromDataDir(cluster: Cluster, scratch: string): Promise<void> {
+/** Writes this machine's bundles into `folder`. */
+export async function writeBundles(folder: string): Promise<void> {
+  const chart = path.join(folder, releaseFiles.chart)
+  await packChart(chart)
+  await ensureImages(silentProgress)
+  await writeK3sBundles({ folder, architecture: ARCHITECTURE, chart, mtime: new Date(0) })
+}
+
+/** Unpacks both bundles on one node, as the install guide says. `scratch` is an empty directory. */
+export async function unpackBundles(cluster: Cluster, node: string, scratch: string): Promise<void> {
+  await writeBundles(scratch)
+  for (const role of ['edge', 'server']) {
+    await cluster.copyToNode(
+      node,
+      path.join(scratch, getK3sBundleName(role, ARCHITECTURE)),
+      '/var/tmp/bundle',
+    )
+    await cluster.execOnNode(node, ['tar', '-xC', DATA_DIR, '-f', '/var/tmp/bundle'])
+  }
+}
+
+/** Imports the archives in each node's images directory. */
+export async function importFromDataDir(cluster: Cluster): Promise<void> {
   const importAll = `for file in ${DATA_DIR}/agent/images/*.tar; do ctr -n k8s.io images import $file; done`
   for (const { name } of cluster.nodes) await cluster.execOnNode(name, ['sh', '-ec', importAll])
+}
+
+/** Imports the images, then installs the server's HelmChart as K3s' job would. `values` stands for a HelmChartConfig. */
+export async function installFromDataDir(cluster: Cluster, scratch: string, values: string[]): Promise<void> {
+  await importFromDataDir(cluster)
   const text = await cluster.execOnNode(cloudNode(cluster), [
     'sh',
     '-c',
@@ -72,6 +104,7 @@ export async function installFromDataDir(cluster: Cluster, scratch: string): Pro
     metadata.name,
     chart,
     ...flags,
+    ...values,
     `--kubeconfig=${cluster.kubeconfig}`,
   ])
 }
