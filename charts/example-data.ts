@@ -54,7 +54,10 @@ export function buildWriter({ component, metadata, file, ...extra }: WriterSetti
   }
   // Without a label of its own, the test's DaemonSet would adopt and delete the pod that follows the test.
   const matchLabels = { ...selectorLabels(component), [`${GROUP}/writes`]: 'example' }
-  const template = { metadata: { labels: matchLabels }, spec: pod }
+  const template = {
+    metadata: { labels: matchLabels, annotations: block('agent.podAnnotations') },
+    spec: pod,
+  }
   // An offline node must not hold up the update of the others.
   const updateStrategy = { rollingUpdate: { maxUnavailable: '100%' } }
   const spec = { selector: { matchLabels }, updateStrategy, template }

@@ -6,13 +6,14 @@ import { CHECK_CONTAINER } from '#operator/helm-test/judge.ts'
 import { HAS_TLS } from './agent-protection.ts'
 import { fromPod, imageFields, labels, selectorLabels } from './common.ts'
 import { buildWriter, SMALL_CONTAINER } from './example-data.ts'
-import { action, block, blockFrom, onlyIf, plain, renderTemplate, text } from './helm.ts'
+import { action, block, blockFrom, fields, onlyIf, plain, renderTemplate, text } from './helm.ts'
 import { QUICK_START } from './quick-start.ts'
 
 const RBAC = 'rbac.authorization.k8s.io'
 const NAMESPACE = action('.Release.Namespace | quote')
 const HAS_AGENTS = '.Values.agent.enabled'
 const ON_HOST = '.Values.agent.hostNetwork'
+const NODE_AFFINITY = '(.Values.operator.affinity).nodeAffinity'
 const FILE = posix.join(posix.dirname(QUICK_START.file), 'helm-test.csv')
 const SELECTOR = blockFrom('tributary.testSelector')
 /** As in `tributary.testSelector`. This limit holds even if the fleet has grown since the last upgrade. */
@@ -143,6 +144,8 @@ const pod = {
       'helm.sh/hook-weight': '1',
       'helm.sh/hook-delete-policy': 'before-hook-creation',
       'helm.sh/hook-output-log-policy': 'hook-failed',
+      // These may keep out the sidecar of a service mesh, with which the pod would never end.
+      ...fields('.Values.operator.podAnnotations'),
     },
   },
   spec: {
@@ -151,7 +154,8 @@ const pod = {
     activeDeadlineSeconds: POD_DEADLINE_SECONDS,
     imagePullSecrets: block('imagePullSecrets'),
     nodeSelector: block('operator.nodeSelector'),
-    affinity: block('operator.affinity'),
+    // An anti-affinity between the operator's replicas could keep this pod off every cloud node.
+    affinity: onlyIf(NODE_AFFINITY, { nodeAffinity: action(`${NODE_AFFINITY} | toJson`) }),
     tolerations: block('operator.tolerations'),
     securityContext: block('operator.podSecurityContext'),
     containers: [

@@ -6,6 +6,7 @@ import { parse } from 'yaml'
 import { createKubectl, type Kubectl } from '#crds/testing/cluster.ts'
 import { shareApiServer } from '#crds/testing/shared-api-server.ts'
 import type { ApiServer } from '#e2e/cluster/api-server.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { ADDRESS, CHART, find, helm, type Rendered, renderChart } from './testing/helm.ts'
 
 const EDGE = 'node-role.kubernetes.io/edge'
@@ -89,7 +90,7 @@ it('runs everything on one node with its values file, and reaches the hub at the
 const UNUSABLE = [
   anEdge('a', { ready: 'Unknown' }),
   anEdge('b', { spec: { unschedulable: true } }),
-  anEdge('c', tainted('x')),
+  anEdge('c', tainted('node.kubernetes.io/disk-pressure')),
 ]
 
 it.each([
@@ -149,3 +150,78 @@ it('leaves the test out of `helm template`, whose output users apply', async () 
   const objects = await renderChart({ hub, crds: { install: false } })
   expect(objects.filter(({ metadata }) => metadata.name === NAME)).toEqual([])
 })
+
+const requiring = (term: object): object => ({
+  nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [term] } },
+})
+
+it.each([
+  { matchFields: [{ key: 'metadata.name', operator: 'NotIn', values: ['a'] }] },
+  { matchExpressions: [{ key: 'cores', operator: 'Gt', values: ['2'] }] },
+])('leaves out a node that the agents exclude with %j', async (term) => {
+  const nodes = [anEdge('a'), anEdge('b', { labels: { [EDGE]: '', cores: '4' } })]
+  const { objects } = await dryRun([aNode('server'), ...nodes], { hub, agent: { affinity: requiring(term) } })
+  expect(find(objects, 'DeviceProfile', NAME)).toHaveProperty('spec.nodeSelector.matchExpressions', [
+    IS_EDGE,
+    { key: 'kubernetes.io/hostname', operator: 'In', values: ['b'] },
+  ])
+})
+
+it("gives the test's pod the operator's annotations and nodes, but not its anti-affinity", async () => {
+  const podAnnotations = { 'sidecar.istio.io/inject': 'false' }
+  const operator = { podAnnotations, affinity: { podAntiAffinity: {} } }
+  const pod = find((await dryRun([aNode('server')], { hub, operator })).objects, 'Pod', NAME)
+  expect(pod.metadata.annotations).toMatchObject({ ...podAnnotations, 'helm.sh/hook': 'test' })
+  expect(pod).toHaveProperty(
+    'spec.affinity',
+    requiring({ matchExpressions: [{ key: EDGE, operator: 'DoesNotExist' }] }),
+  )
+})
+
+it.each([
+  { listNodes: 'Auto', annotations: undefined, lists: true },
+  { listNodes: 'Never', annotations: undefined, lists: false },
+  { listNodes: 'Auto', annotations: {}, lists: false },
+  { listNodes: 'Always', annotations: {}, lists: true },
+  { listNodes: 'Auto', annotations: { 'tributary.dev/lists-nodes': 'true' }, lists: true },
+])(
+  'needs the right to list nodes only for $listNodes and an operator with $annotations: $lists',
+  async ({ listNodes, annotations, lists }) => {
+    const labels = { app: 'operator' }
+    const template = { metadata: { labels }, spec: { containers: [{ name: 'operator', image: 'none' }] } }
+    const metadata = { name: 'tributary-operator', annotations }
+    const operator = {
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata,
+      spec: { selector: { matchLabels: labels }, template },
+    }
+    const groups = ['apps', 'rbac.authorization.k8s.io', 'admissionregistration.k8s.io']
+    const rules = [
+      { apiGroups: groups, resources: ['*'], verbs: ['get'] },
+      { apiGroups: [''], resources: ['services', 'serviceaccounts', 'secrets'], verbs: ['get', 'list'] },
+    ]
+    const role = {
+      apiVersion: 'rbac.authorization.k8s.io/v1',
+      kind: 'ClusterRole',
+      metadata: { name: 'installer' },
+      rules,
+    }
+    const binding = {
+      ...role,
+      kind: 'ClusterRoleBinding',
+      rules: undefined,
+      roleRef: { kind: 'ClusterRole', name: 'installer', apiGroup: 'rbac.authorization.k8s.io' },
+      subjects: [{ kind: 'User', name: 'installer' }],
+    }
+    await kubectl(['delete', 'deployment', metadata.name, '--ignore-not-found'])
+    const items = [role, binding, ...(annotations ? [operator] : [])]
+    await kubectl(['apply', '--filename=-'], { apiVersion: 'v1', kind: 'List', items })
+    const flags = ['--kube-as-user=installer', '--take-ownership']
+    const outcome = await dryRun([aNode('server')], { hub, listNodes }, ...flags).then(
+      ({ objects }) => find(objects, 'Pod', NAME).kind,
+      getErrorMessage,
+    )
+    expect(outcome).toContain(lists ? 'nodes is forbidden' : 'Pod')
+  },
+)

@@ -4,7 +4,7 @@ pattern. A derived address is cached in .Values, so that the nodes are listed on
 {{- $right := "host:port at which edge nodes reach the Service tributary-hub, for example --set hub.address=203.0.113.10:30843" -}}
 {{- if not .Values.hub.address -}}
 {{- $derived := include "tributary.deriveHubAddress" . | fromYaml -}}
-{{- if and (not $derived.address) (include "tributary.lacksNodeFor" (list . "operator")) .Values.listedNodes.items -}}
+{{- if and (not $derived.address) .nodes (include "tributary.lacksNodeFor" (list . "operator")) -}}
 {{- fail (printf "hub.address has no default, and no node can run the operator. %s" (include "tributary.cloudNodeAdvice" .)) -}}
 {{- end -}}
 {{- $_ := set .Values.hub "address" (required (printf "hub.address is required: %s. It has no default, because %s" $right $derived.obstacle) $derived.address) -}}
@@ -32,6 +32,8 @@ obstacle: the installed operator has none
 {{- range $operator.spec.template.spec.containers }}{{ range .env }}{{ if eq .name "TRIBUTARY_HUB_ADDRESS" }}
 address: {{ .value | quote }}
 {{- end }}{{ end }}{{ end }}
+{{- else if eq .Values.listNodes "Never" -}}
+obstacle: listNodes is Never
 {{- else -}}
 {{- include "tributary.cloudNodeAddress" . -}}
 {{- end -}}
@@ -40,8 +42,8 @@ address: {{ .value | quote }}
 {{/* An external address comes first, because K3s agents also reach their server there if it has one. A single node
 reaches itself at its internal address, while a firewall may block the way through its external one. */}}
 {{- define "tributary.cloudNodeAddress" -}}
-{{- $_ := include "tributary.seesCluster" . -}}
-{{- $nodes := .Values.listedNodes.items -}}
+{{- include "tributary.listNodes" . -}}
+{{- $nodes := .nodes -}}
 {{- $types := list "ExternalIP" "InternalIP" -}}
 {{- $cloud := list -}}
 {{- range $nodes -}}

@@ -1,8 +1,11 @@
 # Generated from charts/ by `make generate`. Do not edit.
 # Values for a cluster of one node. The operator and the hub may then run on an edge node, beside its agent.
 operator:
-  affinity: null
-  tolerations: [{ key: node-role.kubernetes.io/edge, operator: Exists }]
+  affinity: &anyNode
+    nodeAffinity:
+      requiredDuringSchedulingIgnoredDuringExecution:
+        nodeSelectorTerms: [{ matchExpressions: [{ key: kubernetes.io/hostname, operator: Exists }] }]
+  tolerations: &edgeTaint [{ key: node-role.kubernetes.io/edge, operator: Exists }]
 hub:
-  affinity: null
-  tolerations: [{ key: node-role.kubernetes.io/edge, operator: Exists }]
+  affinity: *anyNode
+  tolerations: *edgeTaint

@@ -366,6 +366,10 @@ exampleData:
   # you turn this off or uninstall the chart.
   enabled: false
 
+# Whether Helm lists the cluster's nodes, to warn if none can run a component, and to choose four for `helm
+# test`. Use Never if its account may not. Auto: only for installations that began with 0.6.0 or newer.
+listNodes: Auto
+
 # A PriorityClass that ranks serving above training when pods are scheduled or evicted.
 priorityClass:
   # If true, the chart creates the PriorityClass tributary-serving, which preempts no pod. Name it in

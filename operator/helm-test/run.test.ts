@@ -87,7 +87,7 @@ const entry = (reason: string) => [{ node: 'b', reason, message: 'its message' }
 const OFFLINE = { status: { conditions: [{ type: 'Ready', status: 'Unknown', lastTransitionTime: 'noon' }] } }
 
 it.each([
-  { changes: { nodes: [] }, says: 'No usable node matches', waits: false },
+  { changes: { nodes: [] }, says: 'No node matches', waits: false },
   {
     changes: { nodes: [aNode('a'), aNode('b', OFFLINE)] },
     says: 'b: the node has been unreachable since noon',

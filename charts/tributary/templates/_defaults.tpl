@@ -106,6 +106,7 @@ collector:
   imagePullSecrets: []
 exampleData:
   enabled: false
+listNodes: Auto
 priorityClass:
   create: false
 proxy:

@@ -158,6 +158,10 @@ items:
             app.kubernetes.io/instance: {{ .Release.Name | quote }}
             app.kubernetes.io/component: test
             tributary.dev/writes: example
+          {{- with .Values.agent.podAnnotations }}
+          annotations:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
         spec:
           serviceAccountName: tributary-agent
           automountServiceAccountToken: false
@@ -405,6 +409,9 @@ metadata:
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation
     helm.sh/hook-output-log-policy: hook-failed
+    {{- with .Values.operator.podAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
 spec:
   serviceAccountName: tributary-helm-test
   restartPolicy: Never
@@ -417,9 +424,9 @@ spec:
   nodeSelector:
     {{- toYaml . | nindent 4 }}
   {{- end }}
-  {{- with .Values.operator.affinity }}
+  {{- if (.Values.operator.affinity).nodeAffinity }}
   affinity:
-    {{- toYaml . | nindent 4 }}
+    nodeAffinity: {{ (.Values.operator.affinity).nodeAffinity | toJson }}
   {{- end }}
   {{- with .Values.operator.tolerations }}
   tolerations:

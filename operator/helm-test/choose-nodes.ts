@@ -1,0 +1,64 @@
+// Decides which of the nodes that `helm test` selects must pass it. Pure.
+import type { LabelSelector } from '#crds/common/kubernetes.ts'
+import { classifyReadiness } from '#crds/problems/nodes/classify.ts'
+import { toStatusCause } from '#crds/problems/nodes/describe.ts'
+import type { Toleration } from '../kube/resources.ts'
+import { findObstacle } from '../pods/taints.ts'
+import { matchesSelector } from '../runtime/selector.ts'
+import type { NodeView } from '../runtime/types.ts'
+
+export interface TestSelection {
+  readonly selector: LabelSelector
+  readonly tolerations: readonly Toleration[]
+  /** How many nodes train in a round. */
+  readonly trainers: number
+}
+
+export interface NodeChoice {
+  readonly selected: readonly string[]
+  readonly skipped: readonly string[]
+  readonly problems: readonly string[]
+}
+
+/** Kubernetes sets taints with this prefix itself, for faults such as disk pressure. */
+const FAULT_TAINT = 'node.kubernetes.io/'
+const CHOOSE_AGAIN =
+  'In a fleet of more than four edge nodes, `helm upgrade --reuse-values --set listNodes=Always` chooses four usable ones.'
+
+/** A faulty node fails the test, unless enough others are usable. A large fleet always has some that are offline. */
+export function chooseNodes(
+  all: readonly NodeView[],
+  { selector, tolerations, trainers }: TestSelection,
+): NodeChoice {
+  const matching = all.filter(({ labels }) => matchesSelector(selector, labels))
+  if (matching.length === 0) {
+    const label = 'Label the edge nodes with node-role.kubernetes.io/edge=true.'
+    const problem = `No node matches ${JSON.stringify(selector.matchExpressions)}. ${label} ${CHOOSE_AGAIN}`
+    return { selected: [], skipped: [], problems: [problem] }
+  }
+  const states = matching.map((node) => ({ name: node.name, ...checkNode(node, tolerations) }))
+  const selected = states.filter(({ why }) => why === undefined).map(({ name }) => name)
+  const unusable = states.filter(({ why }) => why !== undefined)
+  const fails = ({ isFault }: (typeof states)[number]): boolean =>
+    selected.length === 0 || (isFault === true && selected.length < trainers)
+  const describe = ({ name, why }: (typeof states)[number]): string => `${name}: ${why}.`
+  const problems = unusable.filter(fails).map(describe)
+  return {
+    selected,
+    skipped: unusable.filter((state) => !fails(state)).map(describe),
+    problems: problems.length > 0 ? [...problems, `Make each of these nodes usable. ${CHOOSE_AGAIN}`] : [],
+  }
+}
+
+function checkNode(node: NodeView, tolerations: readonly Toleration[]): { why?: string; isFault?: boolean } {
+  const obstacle = findObstacle(node, tolerations)
+  if (obstacle && 'taint' in obstacle) {
+    const { key } = obstacle.taint
+    if (key.startsWith(FAULT_TAINT))
+      return { why: `Kubernetes has given the node the taint ${key}`, isFault: true }
+    return { why: `the node has the taint ${key}, which the chart's agent.tolerations does not tolerate` }
+  }
+  if (obstacle) return { why: toStatusCause({ reason: 'NodeNotReady', ...obstacle }).message }
+  const outage = classifyReadiness(node)
+  return outage ? { why: toStatusCause(outage).message, isFault: true } : {}
+}
