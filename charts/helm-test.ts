@@ -133,6 +133,19 @@ const kinds = [
   }),
 ]
 
+/** The operator's node is known to have the image, and to reach the API server. */
+const besideOperator = {
+  preferredDuringSchedulingIgnoredDuringExecution: [
+    {
+      weight: 100,
+      podAffinityTerm: {
+        topologyKey: 'kubernetes.io/hostname',
+        labelSelector: { matchLabels: selectorLabels('operator') },
+      },
+    },
+  ],
+}
+
 const pod = {
   apiVersion: 'v1',
   kind: 'Pod',
@@ -154,8 +167,11 @@ const pod = {
     activeDeadlineSeconds: POD_DEADLINE_SECONDS,
     imagePullSecrets: block('imagePullSecrets'),
     nodeSelector: block('operator.nodeSelector'),
-    // An anti-affinity between the operator's replicas could keep this pod off every cloud node.
-    affinity: onlyIf(NODE_AFFINITY, { nodeAffinity: action(`${NODE_AFFINITY} | toJson`) }),
+    // An anti-affinity between the operator's replicas could keep this pod off every cloud node, so it is not copied.
+    affinity: {
+      nodeAffinity: onlyIf(NODE_AFFINITY, action(`${NODE_AFFINITY} | toJson`)),
+      podAffinity: besideOperator,
+    },
     tolerations: block('operator.tolerations'),
     securityContext: block('operator.podSecurityContext'),
     containers: [
@@ -163,7 +179,7 @@ const pod = {
         name: 'test',
         ...imageFields('operator'),
         args: ['helm-test'],
-        env: [fromPod('POD_NAMESPACE', 'metadata.namespace')],
+        env: [fromPod('POD_NAMESPACE', 'metadata.namespace'), fromPod('NODE_NAME', 'spec.nodeName')],
         resources: block('operator.resources'),
         securityContext: block('operator.securityContext'),
       },

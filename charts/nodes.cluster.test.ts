@@ -172,10 +172,10 @@ it("gives the test's pod the operator's annotations and nodes, but not its anti-
   const operator = { podAnnotations, affinity: { podAntiAffinity: {} } }
   const pod = find((await dryRun([aNode('server')], { hub, operator })).objects, 'Pod', NAME)
   expect(pod.metadata.annotations).toMatchObject({ ...podAnnotations, 'helm.sh/hook': 'test' })
-  expect(pod).toHaveProperty(
-    'spec.affinity',
-    requiring({ matchExpressions: [{ key: EDGE, operator: 'DoesNotExist' }] }),
-  )
+  expect(pod).toMatchObject({
+    spec: { affinity: requiring({ matchExpressions: [{ key: EDGE, operator: 'DoesNotExist' }] }) },
+  })
+  expect(pod).not.toHaveProperty('spec.affinity.podAntiAffinity')
 })
 
 it.each([

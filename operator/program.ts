@@ -14,6 +14,9 @@ export interface Dependencies {
   readonly random: () => number
 }
 
+/** Short, so that a test whose requests hang still ends within two minutes. */
+const HELM_TEST_REQUEST_MS = 15_000
+
 export function createProgram(dependencies: Dependencies): Command {
   const program = new Command('tributary').description(
     'The cloud side of Tributary: federated learning as a Kubernetes resource',
@@ -67,8 +70,12 @@ async function testInstallation({ environment, clock }: Dependencies): Promise<v
   const { loadKubeConfig } = await import('./kube/kube-config.ts')
   const { createKubeMetrics } = await import('./kube/metrics.ts')
   const hasPassed = await runHelmTest({
-    client: createKubeClient(loadKubeConfig(), { metrics: createKubeMetrics(new Registry()) }),
+    client: createKubeClient(loadKubeConfig(), {
+      metrics: createKubeMetrics(new Registry()),
+      timeoutMs: HELM_TEST_REQUEST_MS,
+    }),
     namespace: environment['POD_NAMESPACE'] ?? '',
+    node: environment['NODE_NAME'] ?? '',
     print: (line) => process.stdout.write(`${line}\n`),
     now: () => clock.monotonic(),
     sleep,

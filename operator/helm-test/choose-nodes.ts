@@ -22,8 +22,7 @@ export interface NodeChoice {
 
 /** Kubernetes sets taints with this prefix itself, for faults such as disk pressure. */
 const FAULT_TAINT = 'node.kubernetes.io/'
-const CHOOSE_AGAIN =
-  'In a fleet of more than four edge nodes, `helm upgrade --reuse-values --set listNodes=Always` chooses four usable ones.'
+const HOSTNAME = 'kubernetes.io/hostname'
 
 /** A faulty node fails the test, unless enough others are usable. A large fleet always has some that are offline. */
 export function chooseNodes(
@@ -31,10 +30,13 @@ export function chooseNodes(
   { selector, tolerations, trainers }: TestSelection,
 ): NodeChoice {
   const matching = all.filter(({ labels }) => matchesSelector(selector, labels))
+  const requirements = selector.matchExpressions ?? []
+  const isChosen = requirements.some(({ key }) => key === HOSTNAME)
+  const chooseAgain = isChosen ? ' To test on other nodes, run `helm upgrade` with --reuse-values.' : ''
   if (matching.length === 0) {
-    const label = 'Label the edge nodes with node-role.kubernetes.io/edge=true.'
-    const problem = `No node matches ${JSON.stringify(selector.matchExpressions)}. ${label} ${CHOOSE_AGAIN}`
-    return { selected: [], skipped: [], problems: [problem] }
+    const labels = requirements.map(({ key, operator, values = [] }) => [key, operator, ...values].join(' '))
+    const remedy = chooseAgain || ' Label the edge nodes.'
+    return { selected: [], skipped: [], problems: [`No node matches "${labels.join(', ')}".${remedy}`] }
   }
   const states = matching.map((node) => ({ name: node.name, ...checkNode(node, tolerations) }))
   const selected = states.filter(({ why }) => why === undefined).map(({ name }) => name)
@@ -42,11 +44,10 @@ export function chooseNodes(
   const fails = ({ isFault }: (typeof states)[number]): boolean =>
     selected.length === 0 || (isFault === true && selected.length < trainers)
   const describe = ({ name, why }: (typeof states)[number]): string => `${name}: ${why}.`
-  const problems = unusable.filter(fails).map(describe)
   return {
     selected,
     skipped: unusable.filter((state) => !fails(state)).map(describe),
-    problems: problems.length > 0 ? [...problems, `Make each of these nodes usable. ${CHOOSE_AGAIN}`] : [],
+    problems: unusable.filter(fails).map((state) => describe(state) + chooseAgain),
   }
 }
 
@@ -60,5 +61,5 @@ function checkNode(node: NodeView, tolerations: readonly Toleration[]): { why?: 
   }
   if (obstacle) return { why: toStatusCause({ reason: 'NodeNotReady', ...obstacle }).message }
   const outage = classifyReadiness(node)
-  return outage ? { why: toStatusCause(outage).message, isFault: true } : {}
+  return outage ? { why: `${toStatusCause(outage).message}. Check its power and network`, isFault: true } : {}
 }

@@ -58,7 +58,7 @@ function checkCloud({ pods }: TestState): Step {
     const own = pods.filter(({ metadata }) => metadata.labels?.[LABELS.component] === component)
     if (own.some(isReady)) return []
     const [pod] = own
-    if (!pod) return [`The ${component} has no pod.`]
+    if (!pod) return [`The ${component} has no pod. Check the replicas and events of tributary-${component}.`]
     return [`${toPodView(pod).node || 'No node'}: the ${component}'s ${describePod(pod)}`]
   })
   return problems.length > 0 ? { problems } : 'The operator and the hub are ready.'
@@ -87,11 +87,12 @@ function checkTraining({ campaign, trainers }: TestState): Step {
   const updates = history[0]?.updates ?? 0
   if (phase === 'Completed' && updates >= trainers)
     return `${countOf(updates, 'node')} trained ${modelVersion} in ${countOf(history.length, 'round')}, with accuracy ${campaign.metric}.`
+  const isFinal = phase === 'Completed' || phase === 'Failed'
+  if (!isFinal && participants.length > 0) return { problems: participants.map(describeEntry) }
   const summary =
     phase === 'Completed'
       ? `Only ${updates} of ${countOf(trainers, 'node')} sent an update in the last round.`
       : describeObject('FederatedRound', campaign)
-  const isFinal = phase === 'Completed' || phase === 'Failed'
   return { problems: [...participants.map(describeEntry), summary], isFinal }
 }
 

@@ -51,8 +51,8 @@ async function follow(changes: Partial<typeof HEALTHY>) {
   const client = {
     get: ({ kind }: { kind: string }) => Promise.resolve(objects[kind]),
     listAll: ({ kind }: { kind: string }) => {
-      if (kind === 'Node') return Promise.resolve(world.nodes)
-      return world.failingReads-- > 0 ? Promise.reject(new Error('refused')) : Promise.resolve(world.pods)
+      if (world.failingReads-- > 0) return Promise.reject(new Error('refused'))
+      return Promise.resolve(kind === 'Node' ? world.nodes : world.pods)
     },
   } as unknown as KubeClient
   const lines: string[] = []
@@ -61,6 +61,7 @@ async function follow(changes: Partial<typeof HEALTHY>) {
   const hasPassed = await runHelmTest({
     client,
     namespace: 'system',
+    node: 'server',
     print: (line) => lines.push(line),
     now: () => nowMs,
     sleep,
@@ -100,7 +101,11 @@ it.each([
     waits: true,
   },
   { changes: { model: {} }, says: "The operator has not written the EdgeModel's status", waits: true },
-  { changes: { failingReads: Infinity }, says: 'The test cannot read its objects: refused', waits: true },
+  {
+    changes: { failingReads: Infinity },
+    says: "server: the test's pod cannot read from the API server: refused",
+    waits: true,
+  },
   {
     changes: withPod({ metadata: { name: 'other' } }),
     says: 'b: the DaemonSet tributary-helm-test has no pod',

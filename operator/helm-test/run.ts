@@ -12,6 +12,8 @@ import { judgeTest, type TestState, type TestVerdict } from './judge.ts'
 export interface HelmTestContext {
   readonly client: KubeClient
   readonly namespace: string
+  /** The node that this pod runs on. */
+  readonly node: string
   readonly print: (line: string) => void
   /** Milliseconds on a monotonic clock. */
   readonly now: () => number
@@ -30,10 +32,35 @@ const POD_SELECTOR = `app.kubernetes.io/name=tributary,${LABELS.component} in (o
 
 /** Returns whether the test has passed. */
 export async function runHelmTest(context: HelmTestContext): Promise<boolean> {
-  const subject = await selectNodes(context)
-  const problems = 'problems' in subject ? subject.problems : await followTest(context, subject)
+  const problems = await followTest(context)
   for (const problem of problems) context.print(`FAIL  ${problem}`)
   return problems.length === 0
+}
+
+async function followTest(context: HelmTestContext): Promise<readonly string[]> {
+  const { now, print, sleep } = context
+  let subject: Awaited<ReturnType<typeof selectNodes>> | undefined
+  const poll = async (): Promise<TestVerdict> => {
+    subject ??= await selectNodes(context)
+    if ('problems' in subject) return { ...subject, passed: [], isFinal: true }
+    return judgeTest(await readState(context, subject))
+  }
+  const toRetry = (error: unknown): TestVerdict => {
+    const problem = `${context.node}: the test's pod cannot read from the API server: ${getErrorMessage(error)}`
+    return { passed: [], problems: [problem], isFinal: false }
+  }
+  const endMs = now() + TEST_TIMEOUT_MS
+  let stepEndMs = now() + STEP_TIMEOUT_MS
+  let printed = 0
+  for (;;) {
+    const { passed, problems, isFinal } = await poll().catch(toRetry)
+    for (; printed < passed.length; printed++) {
+      print(`ok    ${passed[printed]}`)
+      stepEndMs = now() + STEP_TIMEOUT_MS
+    }
+    if (isFinal || now() >= Math.min(stepEndMs, endMs)) return problems
+    await sleep(POLL_MS)
+  }
 }
 
 async function selectNodes({
@@ -64,22 +91,6 @@ async function selectNodes({
   return { nodes: selected, trainers: Math.min(selected.length, trainers), isServed }
 }
 
-async function followTest(context: HelmTestContext, subject: Subject): Promise<readonly string[]> {
-  const { now, print, sleep } = context
-  const endMs = now() + TEST_TIMEOUT_MS
-  let stepEndMs = now() + STEP_TIMEOUT_MS
-  let printed = 0
-  for (;;) {
-    const { passed, problems, isFinal } = await readState(context, subject).then(judgeTest, toRetry)
-    for (; printed < passed.length; printed++) {
-      print(`ok    ${passed[printed]}`)
-      stepEndMs = now() + STEP_TIMEOUT_MS
-    }
-    if (isFinal || now() >= Math.min(stepEndMs, endMs)) return problems
-    await sleep(POLL_MS)
-  }
-}
-
 async function readState({ client, namespace }: HelmTestContext, subject: Subject): Promise<TestState> {
   const ref = { namespace, name: HELM_TEST_NAME }
   const [model, campaign, found] = await Promise.all([
@@ -87,14 +98,6 @@ async function readState({ client, namespace }: HelmTestContext, subject: Subjec
     client.get(federatedRounds, ref),
     client.listAll(pods, { namespace, labelSelector: POD_SELECTOR }),
   ])
-  if (!model || !campaign) throw new Error('they were deleted')
+  if (!model || !campaign) throw new Error("the test's objects were deleted")
   return { ...subject, pods: found, model: model.status ?? {}, campaign: campaign.status ?? {} }
-}
-
-function toRetry(error: unknown): TestVerdict {
-  return {
-    passed: [],
-    problems: [`The test cannot read its objects: ${getErrorMessage(error)}`],
-    isFinal: false,
-  }
 }

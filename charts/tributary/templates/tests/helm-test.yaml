@@ -424,10 +424,20 @@ spec:
   nodeSelector:
     {{- toYaml . | nindent 4 }}
   {{- end }}
-  {{- if (.Values.operator.affinity).nodeAffinity }}
   affinity:
+    {{- if (.Values.operator.affinity).nodeAffinity }}
     nodeAffinity: {{ (.Values.operator.affinity).nodeAffinity | toJson }}
-  {{- end }}
+    {{- end }}
+    podAffinity:
+      preferredDuringSchedulingIgnoredDuringExecution:
+        - weight: 100
+          podAffinityTerm:
+            topologyKey: kubernetes.io/hostname
+            labelSelector:
+              matchLabels:
+                app.kubernetes.io/name: tributary
+                app.kubernetes.io/instance: {{ .Release.Name | quote }}
+                app.kubernetes.io/component: operator
   {{- with .Values.operator.tolerations }}
   tolerations:
     {{- toYaml . | nindent 4 }}
@@ -447,6 +457,10 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.namespace
+        - name: NODE_NAME
+          valueFrom:
+            fieldRef:
+              fieldPath: spec.nodeName
       {{- with .Values.operator.resources }}
       resources:
         {{- toYaml . | nindent 8 }}

@@ -23,14 +23,15 @@ export function adviseCloudNode(
 ): Step | undefined {
   if (hasCloudNode !== false || !isUnschedulable(pod) || !hasDefaultAffinity(pod.spec, 'DoesNotExist'))
     return undefined
+  // The hub can run only on the node of its volume.
+  const unlabel = fillCommand(`kubectl label node {node} ${EDGE_LABEL}-`, { node: pinnedVolume?.node })
   return {
     next:
       `Every node has the label ${EDGE_LABEL}, but by default the operator and the hub run only on nodes without it. ` +
-      'Remove the label from one node. On a cluster of one node, upgrade the release with ' +
+      `With several nodes, run \`${unlabel}\`. On a cluster of one node, upgrade the release with ` +
       // A StatefulSet does not update a pod that has never been Ready.
       '`--reuse-values --values charts/tributary/values-one-node.yaml` instead, and then delete the pod tributary-hub-0.',
-    // The hub can run only on the node of its volume.
-    command: fillCommand(`kubectl label node {node} ${EDGE_LABEL}-`, { node: pinnedVolume?.node }),
+    command: 'kubectl get nodes',
   }
 }
 

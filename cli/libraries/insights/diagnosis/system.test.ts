@@ -219,8 +219,9 @@ describe('pods that cannot be scheduled', () => {
     const findings = diagnosePods([avoidsEdge], { hasCloudNode: false, pinnedVolume })
     const step = {
       next: expect.stringMatching(/^Every node has the label.*values-one-node\.yaml/) as string,
-      command: `kubectl label node ${node} ${key}-`,
+      command: 'kubectl get nodes',
     }
+    expect(findings[0]?.next).toContain(`kubectl label node ${node} ${key}-`)
     expect(findings).toMatchObject([
       { reason: 'OperatorDown', ...step },
       { reason: 'HubUnreachable', ...step },
