@@ -219,9 +219,9 @@ it.each([
     await kubectl(['apply', '--filename=-'], { apiVersion: 'v1', kind: 'List', items })
     const flags = ['--kube-as-user=installer', '--take-ownership']
     const outcome = await dryRun([aNode('server')], { hub, listNodes }, ...flags).then(
-      ({ objects }) => find(objects, 'Pod', NAME).kind,
+      ({ objects, notes }) => `${find(objects, 'Pod', NAME).kind}: ${notes}`,
       getErrorMessage,
     )
-    expect(outcome).toContain(lists ? 'nodes is forbidden' : 'Pod')
+    expect(outcome).toMatch(lists ? /nodes is forbidden/ : /^Pod: [^]*has not checked the nodes/)
   },
 )
