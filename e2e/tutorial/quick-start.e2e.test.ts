@@ -1,8 +1,7 @@
-// The README's quick start on a real cluster. quick-start.slow.e2e.test.ts has one node, and the failures of `helm test`.
+// The README's quick start on a real cluster of one node. quick-start.slow.e2e.test.ts has four, and failing tests.
 import { afterAll, expect, it } from 'vitest'
 import { silentProgress } from '#build/common/progress.ts'
 import { clusterDown } from '#e2e/product/up.ts'
-import { listMissingLines, readBlocks } from './guide.ts'
 import * as readme from './quick-start.ts'
 
 const CLUSTER = 'quick-start'
@@ -11,17 +10,10 @@ const MINUTE = 60_000
 afterAll(() => clusterDown(silentProgress, CLUSTER), 10 * MINUTE)
 
 it("serves a trained model after the README's commands, passes `helm test`, and removes the data", async () => {
-  const cluster = await readme.startCluster(CLUSTER, ['server', ...readme.EDGE_NODES])
-  expect(await readme.runInCheckout(cluster, readme.QUICK_START.start)).not.toContain('WARNING')
-  expect(await readme.awaitShownOutput(cluster)).toMatch(
-    /10\/10 +4\/4 +0\.9[^]* 4\/4 [^]*"model_version":"2"/,
-  )
-  const output = await readme.runHelmTest(cluster)
-  const shown = readBlocks('install')
-    .find(({ text }) => text.startsWith('Testing on'))
-    ?.text.split('\n')
-  expect(listMissingLines([...(shown ?? ['a block']), 'exit status 0'], output), output).toEqual([])
-  expect(output).toMatch(/exit status 0\n$/)
+  const cluster = await readme.startCluster(CLUSTER, readme.EDGE_NODES.slice(0, 1))
+  expect(await readme.runInCheckout(cluster, readme.START_ON_ONE_NODE)).not.toContain('WARNING')
+  expect(await readme.awaitShownOutput(cluster)).toMatch(/10\/10 +1\/1 [^]*"model_version":"2"/)
+  expect(await readme.runHelmTest(cluster)).toMatch(readme.PASSED)
   await readme.runInCheckout(cluster, readme.QUICK_START.cleanUp)
   await expect
     .poll(() => readme.listRemains(cluster), { timeout: 3 * MINUTE, interval: 2000 })

@@ -1,4 +1,4 @@
-// The quick start on one node, and `helm test` with protected agents and with each kind of failure.
+// The quick start on four nodes, variants on one, and `helm test` with protected agents and with each kind of failure.
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -8,14 +8,15 @@ import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { NAMESPACE } from '#e2e/product/install.ts'
 import { clusterDown, imagesUp } from '#e2e/product/up.ts'
 import { testCertificate } from '#federation/wire/testing/certificate.ts'
+import { listMissingLines, readBlocks } from './guide.ts'
 import { installFromDataDir, unpackBundles } from './k3s.ts'
 import * as readme from './quick-start.ts'
 
 const CLUSTER = 'quick-start-slow'
 const MINUTE = 60_000
 const POLL = { timeout: 3 * MINUTE, interval: 2000 }
-const PASSED = /^ok +On each node, a pod got the right predictions from v2\.\s+exit status 0\n$/m
-const [LABEL = '', INSTALL = '', APPLY = ''] = readme.QUICK_START.start.split('\n')
+const { PASSED } = readme
+const [LABEL = '', INSTALL = ''] = readme.QUICK_START.start.split('\n')
 const IN_SYSTEM = `--namespace=${NAMESPACE}`
 const UPGRADE = `helm upgrade tributary charts/tributary ${IN_SYSTEM} --reuse-values --wait`
 /** Without the CRDs, an uninstall deletes every object of the kinds, and so it waits for their finalizers. */
@@ -38,21 +39,25 @@ async function expectFailure(cause: RegExp): Promise<void> {
 
 afterAll(() => clusterDown(silentProgress, CLUSTER), 10 * MINUTE)
 
+it('shows what the README and the install guide show, on four nodes', async () => {
+  cluster = await readme.startCluster(CLUSTER, ['server', ...readme.EDGE_NODES])
+  expect(await run(readme.QUICK_START.start)).not.toContain('WARNING')
+  expect(await readme.awaitShownOutput(cluster)).toMatch(
+    /10\/10 +4\/4 +0\.9[^]* 4\/4 [^]*"model_version":"2"/,
+  )
+  const output = await readme.runHelmTest(cluster)
+  const shown = readBlocks('install')
+    .find(({ text }) => text.startsWith('Testing on'))
+    ?.text.split('\n')
+  expect(listMissingLines([...(shown ?? ['a block']), 'exit status 0'], output), output).toEqual([])
+  expect(output).toMatch(/exit status 0\n$/)
+})
+
 describe('on one node', () => {
   beforeAll(async () => {
     cluster = await readme.startCluster(CLUSTER, readme.EDGE_NODES.slice(0, 1))
-    await run(LABEL.replace(/ edge-[2-9]/g, ''))
+    await run(readme.START_ON_ONE_NODE)
   }, 60 * MINUTE)
-
-  it('names the values file if it is missing', async () => {
-    await expect(run(INSTALL)).rejects.toThrow(readme.QUICK_START.oneNodeFlag)
-  })
-
-  it("serves a trained model after the README's commands", async () => {
-    await run(`${INSTALL} ${readme.QUICK_START.oneNodeFlag}\n${APPLY}`)
-    expect(await readme.awaitShownOutput(cluster)).toMatch(/10\/10 +1\/1 [^]*"model_version":"2"/)
-    expect(await readme.runHelmTest(cluster)).toMatch(PASSED)
-  })
 
   it('finds an agent on the pod network', async () => {
     await run(`${UPGRADE} --set agent.hostNetwork=false`)

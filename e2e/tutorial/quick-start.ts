@@ -35,6 +35,13 @@ export const QUICK_START = {
 
 export const EDGE_NODES = /label node (.*) node-role/.exec(QUICK_START.start)?.[1]?.split(' ') ?? []
 
+export const START_ON_ONE_NODE = QUICK_START.start
+  .replace(EDGE_NODES.join(' '), EDGE_NODES[0] ?? '')
+  .replace('--wait', `--wait ${QUICK_START.oneNodeFlag}`)
+
+/** The end of the output of `runHelmTest`. */
+export const PASSED = /^ok +On each node, a pod got the right predictions from v2\.\s+exit status 0\n$/m
+
 /** The first node is the server. */
 export async function startCluster(name: string, nodes: readonly string[]): Promise<Cluster> {
   // An interrupted run may have left its cluster, with the chart already installed.
