@@ -325,7 +325,8 @@ describe('agent', () => {
     hub.endpoint = { ...endpoint, port: 1 }
     const offline = await startAgent(port)
     await expect.poll(async () => await probeServedVersion(port)).toBe(1)
-    expect((await fetch(`http://127.0.0.1:${port}/v2/health/ready`)).status).toBe(200)
+    // The agent serves each model as soon as it has loaded it, and reports readiness only afterward.
+    await expect.poll(async () => (await fetch(`http://127.0.0.1:${port}/v2/health/ready`)).status).toBe(200)
     expect((await fetch(`http://127.0.0.1:${port}/healthz`)).status).toBe(200)
     expect(await (await fetch(`http://127.0.0.1:${port}/metrics`)).text()).toContain(
       'tributary_agent_model_version',
