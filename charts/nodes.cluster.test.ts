@@ -50,7 +50,7 @@ async function dryRun(nodes: object[], values: object, ...flags: string[]) {
     items: nodes,
   })
   const args = ['install', 'tributary', chart, '--dry-run=server', '--output=json', ...flags]
-  const output = await helm([...args, `--kubeconfig=${server.kubeconfig}`], values)
+  const output = await helm([...args, `--kubeconfig=${server.kubeconfig}`], { listNodes: true, ...values })
   const { info, hooks } = JSON.parse(output) as { info: { notes: string }; hooks: { manifest: string }[] }
   const objects = hooks.map(({ manifest }) => parse(manifest) as Rendered & { items?: Rendered[] })
   return { notes: info.notes, objects: objects.flatMap((object) => object.items ?? [object]) }
@@ -178,50 +178,30 @@ it("gives the test's pod the operator's annotations and nodes, but not its anti-
   expect(pod).not.toHaveProperty('spec.affinity.podAntiAffinity')
 })
 
+it('checks the nodes without listNodes if it has listed them for hub.address', async () => {
+  const { notes } = await dryRun([aNode('server')], { listNodes: false })
+  expect(notes).toContain('no node can run an agent')
+})
+
 it.each([
-  { listNodes: 'Auto', annotations: undefined, lists: true },
-  { listNodes: 'Never', annotations: undefined, lists: false },
-  { listNodes: 'Auto', annotations: {}, lists: false },
-  { listNodes: 'Always', annotations: {}, lists: true },
-  { listNodes: 'Auto', annotations: { 'tributary.dev/lists-nodes': 'true' }, lists: true },
-])(
-  'needs the right to list nodes only for $listNodes and an operator with $annotations: $lists',
-  async ({ listNodes, annotations, lists }) => {
-    const labels = { app: 'operator' }
-    const template = { metadata: { labels }, spec: { containers: [{ name: 'operator', image: 'none' }] } }
-    const metadata = { name: 'tributary-operator', annotations }
-    const operator = {
-      apiVersion: 'apps/v1',
-      kind: 'Deployment',
-      metadata,
-      spec: { selector: { matchLabels: labels }, template },
-    }
-    const groups = ['apps', 'rbac.authorization.k8s.io', 'admissionregistration.k8s.io']
-    const rules = [
-      { apiGroups: groups, resources: ['*'], verbs: ['get'] },
-      { apiGroups: [''], resources: ['services', 'serviceaccounts', 'secrets'], verbs: ['get', 'list'] },
-    ]
-    const role = {
-      apiVersion: 'rbac.authorization.k8s.io/v1',
-      kind: 'ClusterRole',
-      metadata: { name: 'installer' },
-      rules,
-    }
-    const binding = {
-      ...role,
-      kind: 'ClusterRoleBinding',
-      rules: undefined,
-      roleRef: { kind: 'ClusterRole', name: 'installer', apiGroup: 'rbac.authorization.k8s.io' },
-      subjects: [{ kind: 'User', name: 'installer' }],
-    }
-    await kubectl(['delete', 'deployment', metadata.name, '--ignore-not-found'])
-    const items = [role, binding, ...(annotations ? [operator] : [])]
-    await kubectl(['apply', '--filename=-'], { apiVersion: 'v1', kind: 'List', items })
-    const flags = ['--kube-as-user=installer', '--take-ownership']
-    const outcome = await dryRun([aNode('server')], { hub, listNodes }, ...flags).then(
-      ({ objects, notes }) => `${find(objects, 'Pod', NAME).kind}: ${notes}`,
-      getErrorMessage,
-    )
-    expect(outcome).toMatch(lists ? /nodes is forbidden/ : /^Pod: [^]*has not checked the nodes/)
-  },
-)
+  { listNodes: false, outcome: /^Pod: [^]*has not checked the nodes[^]*kubectl label node/ },
+  { listNodes: true, outcome: /nodes is forbidden/ },
+])('needs the right to list nodes only if listNodes is true: $listNodes', async ({ listNodes, outcome }) => {
+  const group = 'rbac.authorization.k8s.io'
+  const rules = [
+    { apiGroups: ['apps', group, 'admissionregistration.k8s.io'], resources: ['*'], verbs: ['get'] },
+    { apiGroups: [''], resources: ['services', 'serviceaccounts', 'secrets'], verbs: ['get', 'list'] },
+  ]
+  const common = { apiVersion: `${group}/v1`, metadata: { name: 'installer' } }
+  const roleRef = { kind: 'ClusterRole', name: 'installer', apiGroup: group }
+  const items = [
+    { ...common, kind: 'ClusterRole', rules },
+    { ...common, kind: 'ClusterRoleBinding', roleRef, subjects: [{ kind: 'User', name: 'installer' }] },
+  ]
+  await kubectl(['apply', '--filename=-'], { apiVersion: 'v1', kind: 'List', items })
+  const found = await dryRun([aNode('server')], { hub, listNodes }, '--kube-as-user=installer').then(
+    ({ objects, notes }) => `${find(objects, 'Pod', NAME).kind}: ${notes}`,
+    getErrorMessage,
+  )
+  expect(found).toMatch(outcome)
+})

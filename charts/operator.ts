@@ -1,7 +1,6 @@
 // The operator's Deployment. One replica is the leader; the others wait for its Lease.
 import { k8s } from 'cdk8s-plus-27'
 import type { Construct } from 'constructs'
-import { GROUP } from '#crds/common/names.ts'
 import { operatorProtection } from './agent-protection.ts'
 import { apiVariable, operatorApiPort } from './api.ts'
 import { action, onlyIf, plain, text } from './helm.ts'
@@ -98,13 +97,7 @@ export class OperatorChart extends TemplateChart {
         },
       },
     })
-    this.fill(deployment, {
-      '/metadata/annotations': onlyIf('include "tributary.mayListNodes" .', {
-        [`${GROUP}/lists-nodes`]: 'true',
-      }),
-      '/spec/replicas': plain('operator.replicas'),
-      ...podValues('operator'),
-    })
+    this.fill(deployment, { '/spec/replicas': plain('operator.replicas'), ...podValues('operator') })
     const variables = [
       ...operatorProtection[ENVIRONMENT],
       apiVariable,

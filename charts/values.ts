@@ -218,10 +218,10 @@ export const Values = z.strictObject({
     .prefault({})
     .describe('Generated data for the quick start, examples/quickstart.'),
   listNodes: z
-    .enum(['Auto', 'Always', 'Never'])
-    .default('Auto')
+    .boolean()
+    .default(false)
     .describe(
-      "Whether Helm lists the cluster's nodes, to warn if none can run a component, and to choose four for `helm test`. Use Never if its account may not. Auto: only for installations that began with 0.6.0 or newer.",
+      "If true, each install and upgrade lists the cluster's nodes, to warn if none can run a component, and to choose four for `helm test`. If false, only an install without hub.address does.",
     ),
   priorityClass: z
     .strictObject({

@@ -3,13 +3,12 @@
 {{- if lookup "rbac.authorization.k8s.io/v1" "ClusterRole" "" "cluster-admin" }}true{{ end -}}
 {{- end -}}
 
-{{/* A template cannot catch a forbidden lookup, and releases up to 0.5.0 could be upgraded without the right to list
-nodes. The operator's Deployment therefore records whether an installation has used that right. */}}
-{{- define "tributary.mayListNodes" -}}
-{{- $installed := lookup "apps/v1" "Deployment" .Release.Namespace "tributary-operator" -}}
-{{- $hasListed := eq (dig "metadata" "annotations" "tributary.dev/lists-nodes" "" $installed) "true" -}}
-{{- $isAllowed := eq .Values.listNodes "Auto" | ternary (or (empty $installed) $hasListed) (eq .Values.listNodes "Always") -}}
-{{- if and $isAllowed (include "tributary.seesCluster" .) }}true{{ end -}}
+{{/* Whether the root has `nodes`. A template cannot catch a forbidden lookup, and Helm's account may lack the right to
+list nodes. They are therefore listed only on request, or if the default of hub.address needs them. */}}
+{{- define "tributary.knowsNodes" -}}
+{{- $_ := include "tributary.hubAddress" . -}}
+{{- if .Values.listNodes }}{{ include "tributary.listNodes" . }}{{ end -}}
+{{- if .nodes }}true{{ end -}}
 {{- end -}}
 
 {{/* Lists the nodes once, into the root's `nodes`. In .Values, they would change a parent chart's checksums. */}}
@@ -92,8 +91,7 @@ four match, or if it cannot express the whole term. */}}
 {{- end -}}
 {{- $matches := 0 -}}
 {{- $usable := list -}}
-{{- if include "tributary.mayListNodes" . -}}
-{{- include "tributary.listNodes" . -}}
+{{- if include "tributary.knowsNodes" . -}}
 {{- range $node := .nodes -}}
 {{- if include "tributary.meetsAll" (list $node $term) -}}
 {{- $matches = add1 $matches -}}

@@ -366,9 +366,9 @@ exampleData:
   # you turn this off or uninstall the chart.
   enabled: false
 
-# Whether Helm lists the cluster's nodes, to warn if none can run a component, and to choose four for `helm
-# test`. Use Never if its account may not. Auto: only for installations that began with 0.6.0 or newer.
-listNodes: Auto
+# If true, each install and upgrade lists the cluster's nodes, to warn if none can run a component, and to
+# choose four for `helm test`. If false, only an install without hub.address does.
+listNodes: false
 
 # A PriorityClass that ranks serving above training when pods are scheduled or evicted.
 priorityClass:

@@ -32,7 +32,9 @@ export function chooseNodes(
   const matching = all.filter(({ labels }) => matchesSelector(selector, labels))
   const requirements = selector.matchExpressions ?? []
   const isChosen = requirements.some(({ key }) => key === HOSTNAME)
-  const chooseAgain = isChosen ? ' To test on other nodes, run `helm upgrade` with --reuse-values.' : ''
+  const chooseAgain = isChosen
+    ? ' To test on other nodes, run `helm upgrade` with --reuse-values --set listNodes=true.'
+    : ''
   if (matching.length === 0) {
     const labels = requirements.map(({ key, operator, values = [] }) => [key, operator, ...values].join(' '))
     const remedy = chooseAgain || ' Label the edge nodes.'

@@ -106,7 +106,7 @@ collector:
   imagePullSecrets: []
 exampleData:
   enabled: false
-listNodes: Auto
+listNodes: false
 priorityClass:
   create: false
 proxy:

@@ -32,8 +32,6 @@ obstacle: the installed operator has none
 {{- range $operator.spec.template.spec.containers }}{{ range .env }}{{ if eq .name "TRIBUTARY_HUB_ADDRESS" }}
 address: {{ .value | quote }}
 {{- end }}{{ end }}{{ end }}
-{{- else if eq .Values.listNodes "Never" -}}
-obstacle: listNodes is Never
 {{- else -}}
 {{- include "tributary.cloudNodeAddress" . -}}
 {{- end -}}

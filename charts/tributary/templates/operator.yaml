@@ -12,10 +12,6 @@ metadata:
     helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | quote }}
   name: tributary-operator
   namespace: {{ .Release.Namespace | quote }}
-  {{- if include "tributary.mayListNodes" . }}
-  annotations:
-    tributary.dev/lists-nodes: "true"
-  {{- end }}
 spec:
   selector:
     matchLabels:
