@@ -17,6 +17,17 @@ export const IS_PROTECTED = `or ${PARTS.map(condition).join(' ')}`
 const ifSet = (make: (part: Part) => unknown): string[] =>
   PARTS.map((part) => onlyIf(condition(part), make(part)))
 
+/** The keys that a client of the agent needs. The Secret is optional, so that missing keys cannot block a pod. */
+const clientKeys = ({ forCollectors }: Part): object => ({
+  optional: true,
+  items: forCollectors.map((key) => ({ key, path: key })),
+})
+
+/** Sources of a projected volume that has those keys in one directory. */
+export const clientKeySources = ifSet((part) => ({
+  secret: { name: text(`agent.${part.name}.secretName`), ...clientKeys(part) },
+}))
+
 const volumes = (options: (part: Part) => object): string[] =>
   ifSet((part) => ({
     name: `agent-${part.name}`,
@@ -32,12 +43,9 @@ export const agentProtection = {
   '/spec/template/spec/containers/0/args': ifSet((part) => `--${part.name}-folder=${mountDir(part)}`),
 }
 
-/** Mounts only the keys that collectors need. The volume is optional so that missing keys cannot block the operator. */
+/** Mounts only the keys that collectors need. */
 export const operatorProtection = {
-  '/spec/template/spec/volumes': volumes(({ forCollectors }) => ({
-    optional: true,
-    items: forCollectors.map((key) => ({ key, path: key })),
-  })),
+  '/spec/template/spec/volumes': volumes(clientKeys),
   '/spec/template/spec/containers/0/volumeMounts': mounts,
   '/spec/template/spec/containers/0/env': ifSet((part) => variable(part.variable, mountDir(part))),
 }

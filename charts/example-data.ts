@@ -1,8 +1,8 @@
 // The DaemonSet that writes the quick start's data on each edge node. `helm test` runs one of its own.
 import { posix } from 'node:path'
 import { GROUP } from '#crds/common/names.ts'
-import { fromPod, imageFields, labels, resourceName, selectorLabels } from './common.ts'
-import { action, block, blockFrom, onlyIf, renderTemplate } from './helm.ts'
+import { fromPod, imageFields, metadata as buildMetadata, resourceName, selectorLabels } from './common.ts'
+import { block, blockFrom, onlyIf, renderTemplate } from './helm.ts'
 import { edge } from './pod-values.ts'
 import { QUICK_START } from './quick-start.ts'
 
@@ -64,8 +64,7 @@ export function buildWriter({ component, metadata, file, ...extra }: WriterSetti
   return { apiVersion: 'apps/v1', kind: 'DaemonSet', metadata, spec }
 }
 
-export function exampleDataTemplate(): string {
-  const namespace = action('.Release.Namespace | quote')
-  const metadata = { name: resourceName('example'), namespace, labels: labels('example') }
-  return renderTemplate(buildWriter({ component: 'example', metadata, file: QUICK_START.file }))
-}
+export const exampleDataTemplate = (): string =>
+  renderTemplate(
+    buildWriter({ component: 'example', metadata: buildMetadata('example'), file: QUICK_START.file }),
+  )

@@ -3,7 +3,7 @@
 import { posix } from 'node:path'
 import { API_VERSION, GROUP, HELM_TEST_NAME as NAME } from '#crds/common/names.ts'
 import { CHECK_CONTAINER } from '#operator/helm-test/judge.ts'
-import { HAS_TLS } from './agent-protection.ts'
+import { clientKeySources, HAS_TLS } from './agent-protection.ts'
 import { fromPod, imageFields, labels, selectorLabels } from './common.ts'
 import { buildWriter, SMALL_CONTAINER } from './example-data.ts'
 import { action, block, blockFrom, fields, onlyIf, plain, renderTemplate, text } from './helm.ts'
@@ -59,25 +59,14 @@ const localAgent = {
   },
 }
 
-/** As for collectors, the pod gets neither the private key nor the tokens for feedback. */
-const secretKeys = (part: 'tls' | 'tokens', keys: string[]): string =>
-  onlyIf(`.Values.agent.${part}.secretName`, {
-    secret: {
-      name: text(`agent.${part}.secretName`),
-      optional: true,
-      items: keys.map((key) => ({ key, path: key })),
-    },
-  })
-
 const check = {
   name: CHECK_CONTAINER,
   ...SMALL_CONTAINER,
   args: [
     'check-example',
     action(`printf "--model=%s.${NAME}" .Release.Namespace | quote`),
-    action(
-      `ternary "--host=$(NODE_ADDRESS)" "--host=$(TRIBUTARY_HELM_TEST_SERVICE_HOST)" (not (not ${ON_HOST})) | quote`,
-    ),
+    onlyIf(ON_HOST, '--host=$(NODE_ADDRESS)'),
+    onlyIf(`not ${ON_HOST}`, '--host=$(TRIBUTARY_HELM_TEST_SERVICE_HOST)'),
     '--port',
     text('agent.port'),
     onlyIf(HAS_TLS, '--tls=true'),
@@ -95,7 +84,7 @@ const daemonSet = buildWriter({
   volumes: [
     {
       name: 'access',
-      projected: { sources: [secretKeys('tls', ['tls.crt', 'ca.crt']), secretKeys('tokens', ['inference'])] },
+      projected: { sources: clientKeySources },
     },
   ],
 })

@@ -1,6 +1,6 @@
 // The commands that the chart runs for the quick start and for `helm test`.
 import { writeFile } from 'node:fs/promises'
-import { isIPv6 } from 'node:net'
+import { formatHubAddress } from '#federation/wire/endpoint.ts'
 import { AgentClient } from '../collector/predictions/agent-client.ts'
 import type { CheckExampleFlags, WriteExampleFlags } from '../commands.ts'
 import { checkPredictions } from '../example/check-predictions.ts'
@@ -15,7 +15,7 @@ export async function writeExample({ file, node }: WriteExampleFlags, { shutdown
 
 export async function checkExample(flags: CheckExampleFlags, { shutdown }: Context): Promise<object> {
   const host = readHost(flags.host) ?? ''
-  const address = `http://${isIPv6(host) ? `[${host}]` : host}:${readNumber('--port', flags.port, 65_535)}`
+  const address = `http://${formatHubAddress({ host, port: readNumber('--port', flags.port, 65_535) })}`
   const protection = { folder: flags.accessFolder, tls: flags.tls === 'true', caller: 'the test' }
   const agent = new AgentClient(address, shutdown.signal, protection)
   const result = await checkPredictions(agent, flags.model, shutdown.signal)

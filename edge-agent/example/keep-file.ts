@@ -1,5 +1,6 @@
 // Keeps a file on the node for as long as its pod runs.
-import { access, chmod, rename, rm, writeFile } from 'node:fs/promises'
+import { access, chmod, rm } from 'node:fs/promises'
+import { writeDurably } from '#util/files/durable.ts'
 import { sleepUnlessAborted } from '#util/sleep.ts'
 
 /** A replaced pod can remove the file after its successor has written it, so the successor checks again. */
@@ -11,9 +12,8 @@ const READABLE_BY_ALL = 0o644
 export async function keepFile(file: string, content: string, signal: AbortSignal): Promise<void> {
   const partial = `${file}.partial`
   const write = async (): Promise<void> => {
-    await writeFile(partial, content)
-    await chmod(partial, READABLE_BY_ALL)
-    await rename(partial, file)
+    await writeDurably(file, content, partial)
+    await chmod(file, READABLE_BY_ALL)
   }
   try {
     await write()

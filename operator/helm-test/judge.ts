@@ -8,6 +8,7 @@ import { PredictionCheck } from '#federation/wire/reports/prediction-check.ts'
 import { tryParseJson } from '#util/attempt.ts'
 import { countOf } from '#util/text/count.ts'
 import type { Pod } from '../kube/resources.ts'
+import { isConditionTrue } from '../runtime/conditions.ts'
 import { toPodView } from '../runtime/views.ts'
 
 export interface TestState {
@@ -56,7 +57,7 @@ export function judgeTest(state: TestState): TestVerdict {
 function checkCloud({ pods }: TestState): Step {
   const problems = ['operator', 'hub'].flatMap((component) => {
     const own = pods.filter(({ metadata }) => metadata.labels?.[LABELS.component] === component)
-    if (own.some(isReady)) return []
+    if (own.some(({ status }) => isConditionTrue(status?.conditions, 'Ready'))) return []
     const [pod] = own
     if (!pod) return [`The ${component} has no pod. Check the replicas and events of tributary-${component}.`]
     return [`${toPodView(pod).node || 'No node'}: the ${component}'s ${describePod(pod)}`]
@@ -128,9 +129,6 @@ function indexTestPods(pods: readonly Pod[]): Map<string, Pod> {
   )
   return new Map(own.map((pod) => [toPodView(pod).node, pod]))
 }
-
-const isReady = ({ status }: Pod): boolean =>
-  status?.conditions?.some(({ type, status: value }) => type === 'Ready' && value === 'True') ?? false
 
 const lacksImage = (pod: Pod | undefined): boolean =>
   pod !== undefined && IMAGE_FAILURES.includes(toPodView(pod).reason)

@@ -64,7 +64,10 @@ export function buildKstatusConditions(ready: ConditionState, isStalled: boolean
     : [{ type: isStalled ? 'Stalled' : 'Reconciling', status: 'True', reason, message }]
 }
 
-export function isConditionTrue(conditions: Condition[] | undefined, type: string): boolean {
+export function isConditionTrue(
+  conditions: Pick<Condition, 'type' | 'status'>[] | undefined,
+  type: string,
+): boolean {
   return conditions?.some((condition) => condition.type === type && condition.status === 'True') ?? false
 }
 

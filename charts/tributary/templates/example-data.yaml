@@ -5,7 +5,6 @@ apiVersion: apps/v1
 kind: DaemonSet
 metadata:
   name: tributary-example
-  namespace: {{ .Release.Namespace | quote }}
   labels:
     app.kubernetes.io/name: tributary
     app.kubernetes.io/instance: {{ .Release.Name | quote }}
@@ -13,6 +12,7 @@ metadata:
     app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
     app.kubernetes.io/managed-by: {{ .Release.Service | quote }}
     helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | quote }}
+  namespace: {{ .Release.Namespace | quote }}
 spec:
   selector:
     matchLabels:

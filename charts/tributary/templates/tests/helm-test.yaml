@@ -241,7 +241,12 @@ items:
               args:
                 - check-example
                 - {{ printf "--model=%s.tributary-helm-test" .Release.Namespace | quote }}
-                - {{ ternary "--host=$(NODE_ADDRESS)" "--host=$(TRIBUTARY_HELM_TEST_SERVICE_HOST)" (not (not .Values.agent.hostNetwork)) | quote }}
+                {{- if .Values.agent.hostNetwork }}
+                - --host=$(NODE_ADDRESS)
+                {{- end }}
+                {{- if not .Values.agent.hostNetwork }}
+                - --host=$(TRIBUTARY_HELM_TEST_SERVICE_HOST)
+                {{- end }}
                 - --port
                 - {{ .Values.agent.port | quote }}
                 {{- if .Values.agent.tls.secretName }}
