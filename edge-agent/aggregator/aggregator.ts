@@ -4,7 +4,7 @@ import { join } from 'node:path'
 
 import { Registry, collectDefaultMetrics } from 'prom-client'
 
-import { announce } from '#federation/capabilities/capabilities.ts'
+import { announce } from '#federation/capabilities/flags.ts'
 import { NEWEST_REVISION } from '#federation/revision.ts'
 import { CrashJournal } from '#util/process/crash-journal.ts'
 import { type HealthServer, startHealthServer } from '#federation/coordinator/server/health.ts'

@@ -3,7 +3,7 @@ import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import { CrashJournal } from '#util/process/crash-journal.ts'
-import { announce } from '#federation/capabilities/capabilities.ts'
+import { announce } from '#federation/capabilities/flags.ts'
 import type { Protection } from '#federation/privacy/settings.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import { HubHttp } from '#federation/wire/transfer/http.ts'

@@ -1,6 +1,6 @@
 // Builds the campaign state for the operator. The state is rebuilt on every request; results/ has the stored parts.
 import { getPlanType } from '#federation/campaign-types.ts'
-import { announce } from '#federation/capabilities/capabilities.ts'
+import { announce } from '#federation/capabilities/flags.ts'
 import { getAnswers } from '#federation/coordinator/campaign/answers.ts'
 import { getProtection } from '#federation/coordinator/plan/protection.ts'
 import { serializeProtection } from '#federation/privacy/settings.ts'

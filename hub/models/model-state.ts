@@ -1,5 +1,5 @@
 // Describes a model to the operator. Pure.
-import { announce } from '#federation/capabilities/capabilities.ts'
+import { announce } from '#federation/capabilities/flags.ts'
 import { MAX_IMPORTS } from '#federation/artifact/origin.ts'
 import { summarizePrivacy } from '#federation/artifact/privacy.ts'
 import { limitFailureMessages } from '#federation/coordinator/nodes/failure-messages.ts'

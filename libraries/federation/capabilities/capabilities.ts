@@ -2,7 +2,7 @@
 // `make generate` writes the rows to docs/reference/compatibility.md.
 import { hasCorrection } from '../revision.ts'
 import type { AggregatorHello, CampaignState } from '../wire/generated/tributary.ts'
-import { bypassesZone, type Cell, failsNode, flag, type Messages, reports, type Row } from './cells.ts'
+import { bypassesZone, failsNode, flag, reports, type Row } from './cells.ts'
 
 const CAMPAIGN_WAITS = { without: 'The campaign waits with `HubOutdated`.' }
 const MODEL_WAITS = { without: 'The EdgeModel waits with `HubOutdated`, and its nodes keep serving.' }
@@ -326,22 +326,3 @@ export const CAPABILITIES = {
 } satisfies Record<string, Row>
 
 export type Capability = keyof typeof CAPABILITIES
-
-function listFlags(message: keyof Messages): [Capability, PropertyKey][] {
-  return Object.entries(CAPABILITIES).flatMap(([name, row]) =>
-    Object.values<Cell | string>(row).flatMap((cell): [Capability, PropertyKey][] =>
-      typeof cell !== 'string' && cell.flag?.message === message
-        ? [[name as Capability, cell.flag.field]]
-        : [],
-    ),
-  )
-}
-
-/** The flags that this release sets in a message. */
-export function announce<Name extends keyof Messages>(message: Name): Partial<Messages[Name]> {
-  return Object.fromEntries(listFlags(message).map(([, field]) => [field, true])) as Partial<Messages[Name]>
-}
-
-export function listLacking<Name extends keyof Messages>(message: Name, peer: Messages[Name]): Capability[] {
-  return listFlags(message).flatMap(([name, field]) => (Reflect.get(peer, field) === true ? [] : name))
-}

@@ -1,5 +1,5 @@
 // Handles a training pod's connection on any transport: records its reports and computes its assignments.
-import { listLacking } from '#federation/capabilities/capabilities.ts'
+import { listLacking } from '#federation/capabilities/flags.ts'
 import type {
   Assignment,
   KeptUpdate,
