@@ -19,12 +19,16 @@ export async function listenOnStablePort(server: Server, host: string): Promise<
   }
 }
 
-/** Finds a currently free port for a server that will start later. */
+const promised = new Set<number>()
+
+/** Finds a currently free port for a server that will start later, and never the same one twice. */
 export async function findStablePort(): Promise<number> {
   const server = createServer()
   await listenOnStablePort(server, '127.0.0.1')
   const { port } = server.address() as AddressInfo
   server.close()
   await once(server, 'close')
+  if (promised.has(port)) return findStablePort()
+  promised.add(port)
   return port
 }
