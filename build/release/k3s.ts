@@ -15,7 +15,7 @@ export interface K3sBundleSettings {
   readonly architecture: Architecture
   /** Path of the packed chart. */
   readonly chart: string
-  /** The files' modification time. K3s can miss a replaced file unless this time has changed. */
+  /** The files' modification time. K3s can ignore a file whose time is not newer, so the guides unpack with `tar -m`. */
   readonly mtime: Date
 }
 

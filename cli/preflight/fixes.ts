@@ -29,7 +29,7 @@ export function getFix(
 
 function listFacts({ node, campaign, system, dataset, settings, edit }: Subject): PreflightFacts {
   const { architecture, kubeletVersion = '' } = node.status?.nodeInfo ?? {}
-  const { proxy = '', hubAddress = 'hub' } = settings ?? {}
+  const { proxy = '', hubAddress = 'hub', image = 'IMAGE' } = settings ?? {}
   const { hostname, port } = new URL(proxy.includes('://') ? proxy : `tcp://${proxy || hubAddress}`)
   return {
     node: node.metadata.name,
@@ -40,6 +40,7 @@ function listFacts({ node, campaign, system, dataset, settings, edit }: Subject)
     port: port || '80',
     path: formatCommand([dataset.hostPath]),
     dir: formatCommand([splitDatasetPath(dataset).dir]),
+    image: formatCommand([image]),
     architecture,
     isK3s: kubeletVersion.includes('k3s'),
     hasFiles: Boolean(dataset.files),

@@ -89,7 +89,17 @@ it.each(CASES)('judges %s', (_, changes, probe, ...expected) => {
 
 it('imports a missing image on K3s so that garbage collection keeps it', () => {
   const { image } = judgeNode(aSubject(), inInit({ waiting: { reason: 'ErrImagePull' } }))
-  expect(image.command).toBe('sudo tar -xC /var/lib/rancher/k3s -f k3s-edge-*-arm64.tar')
+  expect(image.command).toBe('sudo tar -xmC /var/lib/rancher/k3s -f k3s-edge-*-arm64.tar')
+})
+
+it('pins a missing image that it imports with ctr', () => {
+  const subject = aSubject()
+  const node = { ...subject.node, status: { nodeInfo: { architecture: 'amd64', kubeletVersion: 'v1.34.1' } } }
+  const { image } = judgeNode({ ...subject, node }, inInit({ waiting: { reason: 'ErrImagePull' } }))
+  expect(image.command?.split(' && ')).toEqual([
+    'sudo ctr --namespace k8s.io images import edge-agent-*-amd64.tar',
+    `sudo ctr --namespace k8s.io images label ${subject.settings?.image} io.cri-containerd.pinned=pinned`,
+  ])
 })
 
 it("never prints a proxy's password", () => {

@@ -2,9 +2,9 @@
 import { type Advice, fillText } from './advice.ts'
 import { HUB_LOG } from './commands.ts'
 
-type Text = 'node' | 'namespace' | 'system' | 'hubAddress' | 'iptables' | 'port' | 'path' | 'dir'
+type Text = 'node' | 'namespace' | 'system' | 'hubAddress' | 'iptables' | 'port' | 'path' | 'dir' | 'image'
 
-/** `path` and `dir` are quoted for a shell. */
+/** `path`, `dir` and `image` are quoted for a shell. */
 export interface PreflightFacts extends Readonly<Record<Text, string>> {
   readonly architecture: string | undefined
   readonly isK3s: boolean
@@ -44,11 +44,11 @@ export const PREFLIGHT_ADVICE = {
   },
   ImageUnusable: {
     next: "Copy the release's archive to the node and import it, or correct the chart's image.edgeAgent or spec.template.imagePullSecrets.",
-    // K3s protects only the images in its own directory from garbage collection.
-    onNode: ({ isK3s, architecture }) =>
+    // The kubelet collects unused images unless they are pinned. K3s pins those in its own directory.
+    onNode: ({ isK3s, architecture, image }) =>
       isK3s
-        ? `sudo tar -xC /var/lib/rancher/k3s -f k3s-edge-*-${architecture}.tar`
-        : `sudo ctr --namespace k8s.io images import edge-agent-*-${architecture}.tar`,
+        ? `sudo tar -xmC /var/lib/rancher/k3s -f k3s-edge-*-${architecture}.tar`
+        : `sudo ctr --namespace k8s.io images import edge-agent-*-${architecture}.tar && sudo ctr --namespace k8s.io images label ${image} io.cri-containerd.pinned=pinned`,
   },
   HubUnreachable: {
     next: "Check the chart's hub.address and proxy.edge, and open the port in every firewall on the way. The command opens the node's own until it reboots.",

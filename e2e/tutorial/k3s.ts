@@ -74,7 +74,7 @@ export async function unpackBundles(cluster: Cluster, node: string, scratch: str
       path.join(scratch, getK3sBundleName(role, ARCHITECTURE)),
       '/var/tmp/bundle',
     )
-    await cluster.execOnNode(node, ['tar', '-xC', DATA_DIR, '-f', '/var/tmp/bundle'])
+    await cluster.execOnNode(node, ['tar', '-xmC', DATA_DIR, '-f', '/var/tmp/bundle'])
   }
 }
 
