@@ -1,4 +1,5 @@
 // Finds the chart's workloads, stops and starts the hub, and gives access to its volume.
+import type { Claim } from '#insights/diagnosis/hub-volume.ts'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { GROUP } from '#crds/common/names.ts'
 import { reviewOwnAccess } from '#operator/kube/access-review.ts'
@@ -11,7 +12,7 @@ import { findSystemNamespace } from '../cluster/system.ts'
 import type { Volume } from './volume.ts'
 
 export interface Workload extends KubeObject {
-  spec: { replicas?: number; template: { spec: PodSpec }; volumeClaimTemplates?: KubeObject[] }
+  spec: { replicas?: number; template: { spec: PodSpec }; volumeClaimTemplates?: (KubeObject & Claim)[] }
   status?: {
     observedGeneration?: number
     replicas?: number

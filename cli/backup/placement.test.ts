@@ -27,10 +27,26 @@ const ON_A: HubLocation = {
   address: 'ip-a:30843',
   podNode: 'a',
   claimHost: 'a',
+  claimClass: 'local-path',
+  chartClass: undefined,
+  isChartClassMissing: false,
 }
 
 it.each<[string, Partial<HubLocation>, Partial<HubPlacement>]>([
   ['a healthy hub stays', {}, { commands: [], abandonedHost: undefined, cordoned: [] }],
+  ['a chart without a storage class accepts any claim', {}, { abandonedClass: undefined }],
+  ["a claim of the chart's class stays", { chartClass: 'local-path' }, { abandonedClass: undefined }],
+  [
+    'a claim of another class is replaced, also on the same node',
+    { chartClass: 'longhorn' },
+    { abandonedHost: undefined, abandonedClass: 'local-path' },
+  ],
+  ['a claim without a class is replaced', { claimClass: '', chartClass: 'longhorn' }, { abandonedClass: '' }],
+  [
+    'a misspelled class does not cost the only volume',
+    { chartClass: 'longhron', isChartClassMissing: true },
+    { abandonedClass: undefined, missingClass: 'longhron' },
+  ],
   ['a lost node needs both commands', { nodes: LOST }, { commands: [TAINT, HELM] }],
   ['a tainted node needs only Helm', { nodes: TAINTED }, { commands: [HELM] }],
   [

@@ -1,8 +1,9 @@
-// Finds out whether the hub can run where the chart puts it, and replaces a claim that ties it to another node.
+// Finds out whether the hub can run where the chart puts it, and replaces a claim that ties it to another node
+// or has another storage class than the chart names.
 import { findPinnedVolume } from '#insights/diagnosis/hub-volume.ts'
 import { type Node, nodes, type Pod, pods } from '#operator/kube/resources.ts'
 import { toNodeView } from '#operator/runtime/views.ts'
-import { claims, volumes } from '../cluster/system.ts'
+import { claims, storageClasses, volumes } from '../cluster/system.ts'
 import { HUB_CLAIM, HUB_POD, type HubInstallation, OPERATOR, waitUntil, WORKLOADS } from './installation.ts'
 
 const HOSTNAME = 'kubernetes.io/hostname'
@@ -18,6 +19,10 @@ export interface HubLocation {
   readonly podNode: string | undefined
   /** The host of a local volume. */
   readonly claimHost: string | undefined
+  /** The storage classes of the existing claim and of the chart. */
+  readonly claimClass: string | undefined
+  readonly chartClass: string | undefined
+  readonly isChartClassMissing: boolean
 }
 
 export interface HubPlacement {
@@ -25,6 +30,10 @@ export interface HubPlacement {
   readonly commands: string[]
   /** The host of a volume that the hub can no longer use. */
   readonly abandonedHost: string | undefined
+  /** The claim's storage class, if the chart names another one. */
+  readonly abandonedClass: string | undefined
+  /** The chart's storage class, if it differs from the claim's and no StorageClass has its name. */
+  readonly missingClass: string | undefined
   /** The hub's nodes, if all of them are cordoned. */
   readonly cordoned: string[]
 }
@@ -37,6 +46,8 @@ export async function locateHub({ client, namespace, helmName, hub }: HubInstall
   const claim = hub.spec.volumeClaimTemplates && (await client.get(claims, { namespace, name: HUB_CLAIM }))
   const name = claim?.spec?.volumeName
   const volume = name ? await client.get(volumes, { name }) : undefined
+  const claimClass = claim && (claim.spec?.storageClassName ?? '')
+  const chartClass = hub.spec.volumeClaimTemplates?.[0]?.spec?.storageClassName
   return {
     namespace,
     helmName,
@@ -45,6 +56,10 @@ export async function locateHub({ client, namespace, helmName, hub }: HubInstall
     address: getHubAddress(operator?.spec.template.spec) ?? '',
     podNode: (await client.get(pods, { namespace, name: HUB_POD }))?.spec?.nodeName,
     claimHost: findPinnedVolume({ metadata: hub.metadata }, claim, volume)?.node,
+    claimClass,
+    chartClass,
+    isChartClassMissing:
+      !!chartClass && chartClass !== claimClass && !(await client.get(storageClasses, { name: chartClass })),
   }
 }
 
@@ -60,7 +75,7 @@ function hasAddress(node: Node, hubAddress: string): boolean {
 
 /** Pure. */
 export function decidePlacement(location: HubLocation): HubPlacement {
-  const { selector, address, podNode, claimHost } = location
+  const { selector, address, podNode, claimHost, claimClass, chartClass, isChartClassMissing } = location
   const lost = location.nodes.filter((node) => !isReady(node))
   const eligible = location.nodes
     .filter(isReady)
@@ -82,6 +97,8 @@ export function decidePlacement(location: HubLocation): HubPlacement {
   return {
     commands,
     abandonedHost: eligible.some((node) => getHost(node) === claimHost) ? undefined : claimHost,
+    abandonedClass: chartClass && chartClass !== claimClass && !isChartClassMissing ? claimClass : undefined,
+    missingClass: isChartClassMissing ? chartClass : undefined,
     cordoned: eligible.every(({ spec }) => spec?.unschedulable)
       ? eligible.map(({ metadata }) => metadata.name)
       : [],
@@ -91,13 +108,13 @@ export function decidePlacement(location: HubLocation): HubPlacement {
 /** Creates the claim of a stopped hub if it is missing, as its StatefulSet would. */
 export async function ensureClaim(
   installation: HubInstallation,
-  { abandonedHost }: HubPlacement,
+  { abandonedHost, abandonedClass }: HubPlacement,
 ): Promise<void> {
   const { client, namespace, hub } = installation
   const [template] = hub.spec.volumeClaimTemplates ?? []
   if (!template) return
   const ref = { namespace, name: HUB_CLAIM }
-  if (abandonedHost !== undefined) await client.delete(claims, ref)
+  if ((abandonedHost ?? abandonedClass) !== undefined) await client.delete(claims, ref)
   await waitUntil(installation, async () =>
     (await client.get(claims, ref))?.metadata.deletionTimestamp
       ? `a pod still uses the claim ${HUB_CLAIM}`

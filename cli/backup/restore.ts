@@ -137,12 +137,23 @@ async function planRestore(
   }
 }
 
-function describeVolume({ backup, placement: { abandonedHost } }: RestorePlan): string[] {
+function describeVolume({ backup, placement }: RestorePlan): string[] {
   if (!backup.volume) return []
+  const { abandonedHost, abandonedClass, missingClass } = placement
   const size = formatBytes(sumBy(backup.volume.entries, (entry) => entry.size))
   return [
     `Volume: replace all of the hub's data (${size} in the backup). Campaigns that have advanced since then fail.`,
     ...(abandonedHost ? [`Volume: delete the claim of the old volume on node ${abandonedHost}.`] : []),
+    ...(abandonedClass === undefined
+      ? []
+      : [
+          `Volume: delete the claim of the old volume in storage class "${abandonedClass}", because the chart names another class.`,
+        ]),
+    ...(missingClass
+      ? [
+          `Volume: the chart names the storage class "${missingClass}", which does not exist. Create it, or correct hub.persistence.storageClassName, and repeat the move.`,
+        ]
+      : []),
   ]
 }
 

@@ -24,6 +24,12 @@ export const claims = resourceType<KubeObject & Claim>({
   plural: 'persistentvolumeclaims',
   namespaced: true,
 })
+export const storageClasses = resourceType<KubeObject>({
+  apiVersion: 'storage.k8s.io/v1',
+  kind: 'StorageClass',
+  plural: 'storageclasses',
+  namespaced: false,
+})
 export const volumes = resourceType<KubeObject & PersistentVolume>({
   apiVersion: 'v1',
   kind: 'PersistentVolume',

@@ -24,12 +24,13 @@ export const SECTIONS = [
 /** The page's name for the archive. */
 export const ARCHIVE = 'backup.tar.gz'
 
-/** There is no terminal on which to confirm a restore. */
+/** There is no terminal on which to confirm a restore. `HELM_FLAGS` holds flags that the page's text adds. */
 const PRELUDE = `PATH=$TOOLS:$PATH
 tributary() {
   if [ "$1" = restore ]; then set -- "$@" --yes; fi
   "$NODE_PROGRAM" "$CLI_PROGRAM" "$@"
-}`
+}
+helm() { command helm "$@" \${HELM_FLAGS:-}; }`
 
 type Section = (typeof SECTIONS)[number]
 

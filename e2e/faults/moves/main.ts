@@ -1,7 +1,7 @@
 /*
  * `make faults T=e2e/faults/moves`: moves the hub as docs/guides/backup.md describes, under inference load. The first
- * move interrupts a campaign. The second follows the loss of the hub's node, and uses the last of twenty backups of a
- * running campaign. Then each of the twenty is restored.
+ * move changes only the storage class, and the second interrupts a campaign. The third follows the loss of the hub's
+ * node, and uses the last of twenty backups of a running campaign. Then each of the twenty is restored.
  */
 import assert from 'node:assert/strict'
 import { mkdtempDisposable } from 'node:fs/promises'
@@ -28,6 +28,7 @@ const FIRST = 'cloud-1'
 const SECOND = 'cloud-2'
 const MODEL = { namespace: 'moves', name: EXAMPLE }
 const STORAGE_CLASS = 'local-path'
+const FIRST_CLASS = 'standard'
 const ROUNDS = 4
 
 const nodes = [
@@ -42,6 +43,7 @@ await runOnCluster(
     await deployModel(cluster, MODEL.namespace)
     await waitForServed(cluster, MODEL, 1)
     const { requests, result } = await withRequestLoad(cluster, [MODEL], async () => {
+      await step(progress, 'move to another storage class', () => changeClass(cluster, backup.path))
       await step(progress, 'move during a campaign', () => moveDuringCampaign(cluster, backup.path))
       const backups = await step(progress, `${BACKUPS} backups`, () =>
         backUpDuringCampaign(cluster, MODEL, backup.path),
@@ -78,20 +80,38 @@ await runOnCluster(
   },
   async (cluster, progress) => {
     await imagesUp(cluster, progress)
-    await apply(cluster, {
-      apiVersion: 'storage.k8s.io/v1',
-      kind: 'StorageClass',
-      metadata: { name: STORAGE_CLASS },
-      provisioner: 'kubernetes.io/no-provisioner',
-      volumeBindingMode: 'WaitForFirstConsumer',
-    })
-    await createVolume(cluster, FIRST, 'installed')
+    for (const name of [FIRST_CLASS, STORAGE_CLASS])
+      await apply(cluster, {
+        apiVersion: 'storage.k8s.io/v1',
+        kind: 'StorageClass',
+        metadata: { name },
+        provisioner: 'kubernetes.io/no-provisioner',
+        volumeBindingMode: 'WaitForFirstConsumer',
+      })
+    await createVolume(cluster, FIRST, 'installed', FIRST_CLASS)
     await installRelease(cluster, {
       chart: CHART,
-      hubValues: { persistence: { storageClassName: STORAGE_CLASS } },
+      hubValues: { persistence: { storageClassName: FIRST_CLASS } },
     })
   },
 )
+
+/** The hub stays on its node, so nothing but the class is a reason to replace the claim. */
+async function changeClass(cluster: Cluster, backup: string): Promise<void> {
+  await createVolume(cluster, FIRST, 'other-class')
+  await runSection(cluster, backup, 'Move the hub', {
+    CHART,
+    NODE: FIRST,
+    ADDRESS: `${cluster.nodeAddress(FIRST)}:30843`,
+    HELM_FLAGS: `--set hub.persistence.storageClassName=${STORAGE_CLASS}`,
+  })
+  await pullVersions(cluster, MODEL, backup, [1])
+  const claim = ['pvc/data-tributary-hub-0', `--namespace=${NAMESPACE}`]
+  assert.equal(
+    await cluster.kubectl(['get', ...claim, '--output=jsonpath={.spec.volumeName}']),
+    'other-class',
+  )
+}
 
 async function moveDuringCampaign(cluster: Cluster, backup: string): Promise<void> {
   await startRound(cluster, MODEL.namespace, { rounds: ROUNDS, completion: { minUpdates: 2 } })
@@ -166,12 +186,17 @@ async function waitForAdvice(cluster: Cluster, start: string): Promise<void> {
 }
 
 /** Stands in for K3s' provisioner, which creates a directory that everyone may write to, and this object. */
-async function createVolume(cluster: Cluster, node: string, name: string): Promise<void> {
+async function createVolume(
+  cluster: Cluster,
+  node: string,
+  name: string,
+  storageClassName = STORAGE_CLASS,
+): Promise<void> {
   const directory = `/var/lib/volumes/${name}`
   await cluster.execOnNode(node, ['install', '--directory', '--mode=777', directory])
   const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: [node] }]
   const spec = {
-    storageClassName: STORAGE_CLASS,
+    storageClassName,
     capacity: { storage: '10Gi' },
     accessModes: ['ReadWriteOnce'],
     local: { path: directory },
