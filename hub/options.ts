@@ -40,6 +40,8 @@ export interface HubOptions
   readonly agentUsername: string
   /** Fetches the cluster's service-account token keys, for edge controllers. Rejects if they are unavailable. */
   readonly tokenKeys: () => Promise<TokenKeys>
+  /** Reads the UIDs of a namespace's DeviceProfiles from the API server. Undefined in a local run. */
+  readonly listProfiles?: ((namespace: string) => Promise<readonly string[]>) | undefined
   readonly modelSource: ModelSource
   /** Exports versions to registries and buckets. Undefined if no credentials are configured. */
   readonly exporter?: Exporter | undefined

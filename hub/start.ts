@@ -34,8 +34,17 @@ import { loadKubeConfig } from '#operator/kube/kube-config.ts'
 import { createKubeMetrics } from '#operator/kube/metrics.ts'
 import { secrets } from '#operator/kube/resources.ts'
 import { inspectConfigMap, readConfigMap } from '#operator/kube/config-map.ts'
+import { type KubeObject, resourceType } from '#operator/kube/types.ts'
+import { API_VERSION } from '#crds/common/names.ts'
 
 const TWINS_REVIEW_TIMEOUT_MS = 5_000
+
+const deviceProfiles = resourceType<KubeObject>({
+  apiVersion: API_VERSION,
+  kind: 'DeviceProfile',
+  plural: 'deviceprofiles',
+  namespaced: true,
+})
 
 export interface HubProcess {
   clock: WallClock
@@ -73,6 +82,8 @@ export async function startHub(environment: HubEnvironment, process: HubProcess)
       const { issuer, keySet } = await client.getTokenIssuer()
       return { issuer, keySet: JSON.stringify(keySet) }
     },
+    listProfiles: async (namespace) =>
+      (await client.listAll(deviceProfiles, { namespace })).flatMap(({ metadata }) => metadata.uid ?? []),
     operatorUsername: account(environment.TRIBUTARY_OPERATOR_SERVICE_ACCOUNT),
     agentUsername: account(environment.TRIBUTARY_AGENT_SERVICE_ACCOUNT),
     modelSource: await configureModelSource(environment, client, process),

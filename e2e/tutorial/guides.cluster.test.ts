@@ -27,6 +27,8 @@ import {
 const TUTORIAL = readFileSync(new URL('../../docs/tutorial-cluster.md', import.meta.url), 'utf8')
 /** These need a running MLflow or hub, so cli/export/export.slow.cluster.test.ts and e2e/rotation run them. */
 const RUN_ELSEWHERE = /^tributary (export|keys) /
+/** These need a node with KubeEdge, and the guide says that they are untested. */
+const ON_KUBEEDGE = /^(crictl|systemctl|sqlite3) /
 /** The shared server must not get the chart, so Helm only renders it with the guide's values. */
 const RENDER = `helm template --api-versions monitoring.coreos.com/v1 --set hub.address=${ADDRESS}`
 
@@ -60,7 +62,10 @@ async function follow(guide: string, isIncluded: (command: string) => boolean): 
       command
         .replace(/^helm upgrade (\S+) CHART(.*) --reuse-values/, `${RENDER} $1 ${CHART}$2`)
         .replace(/\bNODE\b/, nodes[0] ?? '')
-        .replace('NAMESPACE logs POD', 'default logs training'),
+        .replace('NAMESPACE logs POD', 'default logs training')
+        .replace('-n NAMESPACE', '-n doomed')
+        // No controller finishes the deletion here.
+        .replace('namespace NAMESPACE', 'namespace doomed --wait=false'),
     )
     expect(listMissingLines(shown, output), `${command}\n${output}`).toEqual([])
     outputs += output
@@ -82,8 +87,11 @@ it('runs the commands of the operations guide', async () => {
   await create(
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'training' } },
     { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'training' }, spec },
+    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'doomed' } },
   )
-  expect(await follow('operations', () => true)).toMatch(/^Critical: NodeNotReady.* tainted$/ms)
+  expect(await follow('operations', (command) => !ON_KUBEEDGE.test(command))).toMatch(
+    /^Critical: NodeNotReady.* tainted$/ms,
+  )
 })
 
 it('runs the commands of the monitoring guide', async () => {

@@ -4,6 +4,7 @@ import { mkdir } from 'node:fs/promises'
 import { formatHubAddress } from '#federation/wire/endpoint.ts'
 
 import { parseCollectorConfig } from '../collector/configuration.ts'
+import { stopIfOrphaned, waitWhileOrphaned } from '../collector/orphaned.ts'
 import { runCollector } from '../collector/start.ts'
 import type { CollectFlags } from '../commands.ts'
 import { CollectSettings, readSettings } from '../environment.ts'
@@ -16,12 +17,13 @@ export async function collect(flags: CollectFlags, context: Context): Promise<ne
   const settings = readSettings(CollectSettings, environment)
   const { readingsFolder, secretsFolder, certificatesFolder, tokenFile } = flags
   const { signal } = shutdown
+  const onRejected = async (): Promise<void> => await stopIfOrphaned(options, shutdown)
   const options = {
     configuration: parseCollectorConfig(settings.TRIBUTARY_COLLECTION),
     learned: new Map(settings.TRIBUTARY_LEARNED),
     profile: settings.TRIBUTARY_PROFILE,
     node: settings.TRIBUTARY_NODE_NAME,
-    hub: await createHubEndpoint(settings, tokenFile, context),
+    hub: await createHubEndpoint(settings, tokenFile, context, onRejected),
     agent: `http://${formatHubAddress({ host: settings.TRIBUTARY_NODE_ADDRESS, port: settings.TRIBUTARY_AGENT_PORT })}`,
     readingsFolder,
     secretsFolder,
@@ -33,6 +35,7 @@ export async function collect(flags: CollectFlags, context: Context): Promise<ne
     random,
     signal,
   }
+  await waitWhileOrphaned(options)
   await mkdir(readingsFolder, { recursive: true })
   return await withExclusiveDir(readingsFolder, { log, signal, now }, async () => await runCollector(options))
 }

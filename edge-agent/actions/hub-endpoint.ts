@@ -11,10 +11,12 @@ import { readProxy, type TrainSettings } from '../environment.ts'
 import { TokenExpiredError } from '../shutdown.ts'
 import type { Context } from './context.ts'
 
+/** @param beforeExit runs after each rejection of the token, before an expired one ends the process */
 export async function createHubEndpoint(
   settings: Pick<TrainSettings, 'TRIBUTARY_HUB_ADDRESS' | 'TRIBUTARY_HUB_CA' | 'TRIBUTARY_POD_UID'>,
   tokenFile: string,
   { environment, log, shutdown }: Context,
+  beforeExit?: () => Promise<void>,
 ): Promise<HubEndpoint> {
   const address = settings.TRIBUTARY_HUB_ADDRESS
   const authorities = await followFiles({
@@ -27,6 +29,7 @@ export async function createHubEndpoint(
   })
   const token = new PodToken(tokenFile, { podUid: settings.TRIBUTARY_POD_UID })
   const onRefused = async () => {
+    await beforeExit?.()
     const reason = await token.reasonToExit()
     if (reason !== undefined) shutdown.abort(new TokenExpiredError(reason))
   }

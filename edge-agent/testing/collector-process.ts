@@ -46,6 +46,8 @@ export async function startCollector(
   const environment = {
     // The operator sets the same value.
     NODE_OPTIONS: '--max-semi-space-size=1',
+    // A pod has its own /tmp.
+    TMPDIR: dir,
     TRIBUTARY_PROFILE: PROFILE,
     TRIBUTARY_NODE_NAME: 'edge-a',
     TRIBUTARY_NODE_ADDRESS: '127.0.0.1',

@@ -18,8 +18,14 @@ import { validateCollectorReport } from '../fleet/collector-report.ts'
 import type { Collectors, ProfileKey } from '../fleet/collectors.ts'
 import { TwinStream, rejectTwins } from '../twins/store/stream.ts'
 import type { Twins } from '../twins/store/twins.ts'
+import {
+  createDeletionCheck,
+  createProfileLookup,
+  type DeletionCheck,
+  type ProfileLookupContext,
+} from './profile-lookup.ts'
 
-export interface CollectionContext extends CallContext {
+export interface CollectionContext extends CallContext, ProfileLookupContext {
   readonly collectors: Collectors
   readonly twins: Twins
   readonly metrics: HubMetrics
@@ -30,11 +36,18 @@ export interface CollectionContext extends CallContext {
 type Call = ServerDuplexStream<CollectorReport, CollectorReportTaken>
 
 export function createCollectionService(context: CollectionContext): CollectionServer {
+  const isDeleted = createDeletionCheck(context)
   return {
     report: handleStream(context, (call: Call, identity) => {
       const { namespace, podName } = identity
-      return new CollectorStream(context, call, { namespace, podName, node: requireNode(identity) })
+      return new CollectorStream(
+        context,
+        call,
+        { namespace, podName, node: requireNode(identity) },
+        isDeleted,
+      )
     }),
+    findProfile: createProfileLookup(context),
   }
 }
 
@@ -48,17 +61,25 @@ class CollectorStream implements Listener<CollectorReport> {
   readonly #context: CollectionContext
   readonly #call: Call
   readonly #from: Sender
+  readonly #isDeleted: DeletionCheck
+  readonly #openedMs: number
+  #isOrphaned = false
   #profile: ProfileKey | undefined
   #twins: TwinStream | undefined
 
-  constructor(context: CollectionContext, call: Call, from: Sender) {
+  constructor(context: CollectionContext, call: Call, from: Sender, isDeleted: DeletionCheck) {
     this.#context = context
     this.#call = call
     this.#from = from
+    this.#isDeleted = isDeleted
+    this.#openedMs = context.clock.now()
     context.metrics.streams.inc({ service: 'Collection' })
   }
 
   receive(message: CollectorReport): Promise<void> {
+    // This code makes the collector ask for its profile.
+    if (this.#isOrphaned)
+      throw new RequestError('unauthenticated', 'ProfileGone', 'the DeviceProfile no longer exists')
     if (!message.twins) this.#report(message)
     else if (this.#twins) this.#twins.receive(message.twins)
     else throw rejectTwins('was sent without a credit')
@@ -76,6 +97,10 @@ class CollectorStream implements Listener<CollectorReport> {
     }
     const hasChanged = this.#context.collectors.report(this.#profile, node, this, report)
     if (hasChanged) this.#context.onChange(this.#profile)
+    // Twins must not wait for the API server. If it does not answer, the next report asks again.
+    this.#isDeleted(this.#profile, this.#openedMs)
+      .then((isDeleted) => (this.#isOrphaned = isDeleted))
+      .catch(() => {})
     if (isFirst) this.#call.write({})
     if (report.reporting) this.#reportDatasets(this.#profile, report.reporting.datasets)
   }

@@ -80,6 +80,8 @@ export function createServices(parts: HubParts, options: HubOptions): MuxOptions
   const control = { ...shared, operatorUsername, instance }
   const collection = {
     ...shared,
+    tokenKeys,
+    listProfiles: options.listProfiles,
     onChange: (profile: ProfileKey): void => changes.notify(toProfileChange(profile), ''),
   }
   const distribution = { ...withSites, agentUsername, recovery: models.recovery, deletions: models.deletions }

@@ -39,7 +39,7 @@ export async function releaseNamespace(context: NamespaceContext, name: string):
     if (!(await client.delete(pods, ref, { uid: metadata.uid, gracePeriodSeconds: 0 }))) return
     log.warn(
       { namespace: name, pod: metadata.name, node: spec?.nodeName },
-      'force-deleted a pod of a terminating namespace; it may run until its unreachable node reconnects',
+      'force-deleted a pod of a terminating namespace; a kubelet stops it on reconnecting, but KubeEdge keeps it: a collector then stops by itself, and you must remove the pod from the node (see "Delete a namespace" in docs/guides/operations.md)',
     )
   }
   const failures: unknown[] = []

@@ -227,6 +227,12 @@ rules:
       - configmaps
     verbs:
       - get
+  - apiGroups:
+      - tributary.dev
+    resources:
+      - deviceprofiles
+    verbs:
+      - list
   - nonResourceURLs:
       - /.well-known/openid-configuration
       - /openid/v1/jwks

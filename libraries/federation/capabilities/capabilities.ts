@@ -323,6 +323,12 @@ export const CAPABILITIES = {
     hub: flag('CampaignState', 'supportsOfflineSeconds', CAMPAIGN_WAITS),
     controller: WAITS_FOR_OFFLINE_NODES,
   },
+  orphanedCollectors: {
+    since: '0.6.0',
+    feature: 'Stopping a collector whose DeviceProfile is gone',
+    hub: 'The collector runs until its pod is removed from the node.',
+    collector: 'The same.',
+  },
 } satisfies Record<string, Row>
 
 export type Capability = keyof typeof CAPABILITIES

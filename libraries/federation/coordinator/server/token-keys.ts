@@ -53,11 +53,20 @@ export function createKeyReviewer(keys: () => TokenKeys | undefined, clock: Wall
   }
 }
 
+/** Accepts expired tokens too. The result says only to whom the cluster once issued the token, so it must grant nothing. */
+export function createOriginReviewer(readKeys: () => Promise<TokenKeys>, clock: WallClock): TokenReviewer {
+  return async (token) => {
+    const payload = await verifyToken(token, await readKeys(), clock, Number.MAX_SAFE_INTEGER)
+    return payload && toIdentity(payload)
+  }
+}
+
 /** Returns undefined if the token fails verification. */
 async function verifyToken(
   token: string,
   keys: TokenKeys,
   clock: WallClock,
+  toleranceSeconds = CLOCK_TOLERANCE_S,
 ): Promise<JWTPayload | undefined> {
   const keySet = createLocalJWKSet(parseTokenKeys(keys))
   try {
@@ -65,7 +74,7 @@ async function verifyToken(
       issuer: keys.issuer,
       audience: TOKEN_AUDIENCE,
       algorithms: ALGORITHMS,
-      clockTolerance: CLOCK_TOLERANCE_S,
+      clockTolerance: toleranceSeconds,
       currentDate: new Date(clock.now()),
       requiredClaims: ['exp'],
     })

@@ -1286,6 +1286,16 @@ export interface ModelDelta {
   blob: Blob | undefined;
 }
 
+export interface ProfileQuery {
+  /** UID of a DeviceProfile in the token's namespace */
+  profile: string;
+}
+
+export interface ProfileFound {
+  /** the API server has no such profile; a hub that cannot tell returns an error */
+  isGone: boolean;
+}
+
 export interface CollectorReportTaken {
   /** only to a collector that has sent CollectorReport.reporting */
   twins?: TwinCredit | undefined;
@@ -12934,6 +12944,116 @@ export const ModelDelta: MessageFns<ModelDelta> = {
     const message = createBaseModelDelta();
     message.baseDigest = object.baseDigest ?? "";
     message.blob = (object.blob !== undefined && object.blob !== null) ? Blob.fromPartial(object.blob) : undefined;
+    return message;
+  },
+};
+
+function createBaseProfileQuery(): ProfileQuery {
+  return { profile: "" };
+}
+
+export const ProfileQuery: MessageFns<ProfileQuery> = {
+  encode(message: ProfileQuery, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.profile !== "") {
+      writer.uint32(10).string(message.profile);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ProfileQuery {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseProfileQuery();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.profile = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ProfileQuery>): ProfileQuery {
+    return ProfileQuery.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ProfileQuery>): ProfileQuery {
+    const message = createBaseProfileQuery();
+    message.profile = object.profile ?? "";
+    return message;
+  },
+};
+
+function createBaseProfileFound(): ProfileFound {
+  return { isGone: false };
+}
+
+export const ProfileFound: MessageFns<ProfileFound> = {
+  encode(message: ProfileFound, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.isGone !== false) {
+      writer.uint32(8).bool(message.isGone);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ProfileFound {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseProfileFound();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.isGone = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ProfileFound>): ProfileFound {
+    return ProfileFound.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ProfileFound>): ProfileFound {
+    const message = createBaseProfileFound();
+    message.isGone = object.isGone ?? false;
     return message;
   },
 };
@@ -27722,6 +27842,19 @@ export const CollectionService = {
       Buffer.from(CollectorReportTaken.encode(value).finish()),
     responseDeserialize: (value: Buffer): CollectorReportTaken => CollectorReportTaken.decode(value),
   },
+  /**
+   * A collector whose token is rejected asks whether its profile still exists. The token must have the cluster's
+   * signature, but it may have expired and its pod may be gone. Hubs of 0.5.0 and older do not implement this method.
+   */
+  findProfile: {
+    path: "/tributary.v1alpha1.Collection/FindProfile" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ProfileQuery): Buffer => Buffer.from(ProfileQuery.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ProfileQuery => ProfileQuery.decode(value),
+    responseSerialize: (value: ProfileFound): Buffer => Buffer.from(ProfileFound.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ProfileFound => ProfileFound.decode(value),
+  },
 } as const;
 
 export interface CollectionServer extends UntypedServiceImplementation {
@@ -27731,6 +27864,11 @@ export interface CollectionServer extends UntypedServiceImplementation {
    * spares a thin link a second connection.
    */
   report: handleBidiStreamingCall<CollectorReport, CollectorReportTaken>;
+  /**
+   * A collector whose token is rejected asks whether its profile still exists. The token must have the cluster's
+   * signature, but it may have expired and its pod may be gone. Hubs of 0.5.0 and older do not implement this method.
+   */
+  findProfile: handleUnaryCall<ProfileQuery, ProfileFound>;
 }
 
 export interface CollectionClient extends Client {
@@ -27742,6 +27880,25 @@ export interface CollectionClient extends Client {
   report(): ClientDuplexStream<CollectorReport, CollectorReportTaken>;
   report(options: Partial<CallOptions>): ClientDuplexStream<CollectorReport, CollectorReportTaken>;
   report(metadata: Metadata, options?: Partial<CallOptions>): ClientDuplexStream<CollectorReport, CollectorReportTaken>;
+  /**
+   * A collector whose token is rejected asks whether its profile still exists. The token must have the cluster's
+   * signature, but it may have expired and its pod may be gone. Hubs of 0.5.0 and older do not implement this method.
+   */
+  findProfile(
+    request: ProfileQuery,
+    callback: (error: ServiceError | null, response: ProfileFound) => void,
+  ): ClientUnaryCall;
+  findProfile(
+    request: ProfileQuery,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ProfileFound) => void,
+  ): ClientUnaryCall;
+  findProfile(
+    request: ProfileQuery,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ProfileFound) => void,
+  ): ClientUnaryCall;
 }
 
 export const CollectionClient = makeGenericClientConstructor(

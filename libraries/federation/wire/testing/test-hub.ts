@@ -59,7 +59,7 @@ export interface ReceivedRequest {
 interface Services {
   readonly participation?: ParticipationServer
   readonly distribution?: DistributionServer
-  readonly collection?: CollectionServer
+  readonly collection?: Partial<CollectionServer>
 }
 
 export class TestHub {

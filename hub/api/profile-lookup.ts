@@ -1,0 +1,55 @@
+// Tells a collector whether its DeviceProfile still exists. Such a collector has no valid token, because its pod was
+// deleted or its node was offline for long. The token's signature still proves its namespace.
+import { RequestError } from '#federation/coordinator/errors.ts'
+import { ConcurrencyLimiter, type Limits } from '#federation/coordinator/server/concurrency-limiter.ts'
+import { unary } from '#federation/coordinator/server/grpc.ts'
+import { Authenticator } from '#federation/coordinator/server/identity.ts'
+import { createOriginReviewer } from '#federation/coordinator/server/token-keys.ts'
+import type { CollectionServer } from '#federation/wire/generated/tributary.ts'
+import type { ProfileKey } from '../fleet/collectors.ts'
+import type { HubOptions } from '../options.ts'
+
+export type ProfileLookupContext = Pick<HubOptions, 'tokenKeys' | 'listProfiles' | 'clock' | 'logger'>
+
+/** Each lookup costs requests to the API server, and a collector that is turned away asks again. */
+const LIMITS: Limits = { running: 2, waiting: 100, waitMs: 10_000 }
+
+/** How long one list of a namespace's profiles serves all of its connected collectors. */
+const LIST_MS = 60_000
+
+/** Rejects if the API server does not answer. `sinceMs` is a time at which the profile existed. */
+export type DeletionCheck = (profile: ProfileKey, sinceMs: number) => Promise<boolean>
+
+/** For collectors that stay connected, whose token the hub would not review again for half an hour. */
+export function createDeletionCheck({
+  listProfiles,
+  clock,
+}: Pick<HubOptions, 'listProfiles' | 'clock'>): DeletionCheck {
+  const lists = new Map<string, { atMs: number; uids: Promise<readonly string[]> }>()
+  return async ({ namespace, uid }, sinceMs) => {
+    const nowMs = clock.now()
+    // A list that is older than the profile would lack it too.
+    if (!listProfiles || nowMs - sinceMs < LIST_MS) return false
+    for (const [name, { atMs }] of lists) {
+      if (nowMs - atMs < LIST_MS) break
+      lists.delete(name)
+    }
+    const list = lists.get(namespace) ?? { atMs: nowMs, uids: listProfiles(namespace) }
+    lists.set(namespace, list)
+    return !(await list.uids).includes(uid)
+  }
+}
+
+export function createProfileLookup(context: ProfileLookupContext): CollectionServer['findProfile'] {
+  const { tokenKeys, listProfiles, clock, logger } = context
+  const identities = new Authenticator(createOriginReviewer(tokenKeys, clock), clock, LIMITS)
+  const limiter = new ConcurrencyLimiter(LIMITS)
+  return unary({ identities, logger }, async ({ profile }, { namespace, podName, nodeName }) => {
+    if (!listProfiles) throw new RequestError('unavailable', 'NoApiServer', 'this hub cannot read profiles')
+    const isGone = !(await limiter.run(async () => listProfiles(namespace))).includes(profile)
+    // This line is the only trace of the pod in the cluster.
+    if (isGone)
+      logger.warn({ namespace, pod: podName, node: nodeName }, 'a collector has outlived its DeviceProfile')
+    return { isGone }
+  })
+}
