@@ -16,7 +16,7 @@ let test: TestHub | undefined
 afterEach(async () => test?.close())
 
 describe('change stream', () => {
-  it('calls onReconnect after a hub restart, but not for the first connection', async () => {
+  it('calls onDisconnect and onReconnect after a hub restart, but not for the first connection', async () => {
     const options: Partial<HubOptions> = {}
     test = await startTestHub(options)
     const { port } = test.hub
@@ -32,7 +32,12 @@ describe('change stream', () => {
     )
     const stopping = new AbortController()
     let reconnects = 0
-    const listener = { onChange: () => undefined, onReconnect: () => void (reconnects += 1) }
+    let disconnects = 0
+    const listener = {
+      onChange: () => undefined,
+      onDisconnect: () => void (disconnects += 1),
+      onReconnect: () => void (reconnects += 1),
+    }
     const watching = client.watch(listener, stopping.signal)
     const streams = async () => (await test?.registry.getSingleMetricAsString('tributary_hub_streams')) ?? ''
     await until(async () => (await streams()).includes('{service="Control"} 1'))
@@ -41,6 +46,7 @@ describe('change stream', () => {
     await test.restart()
     await until(() => reconnects === 1)
     expect(errors.length).toBeGreaterThan(0)
+    expect(disconnects).toBe(1)
     stopping.abort()
     await watching
     client.close()

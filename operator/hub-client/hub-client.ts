@@ -32,6 +32,8 @@ import { StateCache } from './state-cache.ts'
 
 export interface HubListener {
   onChange(change: Change): void
+  /** Called once for each interruption of the stream. */
+  onDisconnect?(): void
   /** Called when the stream reconnects after an interruption. */
   onReconnect(): void
 }
@@ -169,6 +171,7 @@ async function watchWithRetry(
   while (!isAborted()) {
     const reason = await watchOnce(reconnect(), { opened, onChange, connectTimeoutMs }, signal)
     if (isAborted()) return
+    if (!wasDisconnected) listener.onDisconnect?.()
     wasDisconnected = true
     options.onStreamError(reason)
     await backoff.wait(signal).catch(() => undefined)

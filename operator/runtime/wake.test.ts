@@ -200,6 +200,12 @@ describe('enqueueing on changes', () => {
     expect(put('pods', 'collector', { metadata: { name: 'collector', labels } })).toEqual(soon)
   })
 
+  it('enqueues the profiles that have sensors soon after the hub is lost', () => {
+    const listener = wakeOnHubChanges(caches as unknown as Caches, queues)
+    put('profiles', 'north', pickSpec(minimalProfile({ sensors: [{ name: 'road' }] })))
+    expect(wokenBy(() => listener.onDisconnect?.())).toEqual(['profile city/north later'])
+  })
+
   it("enqueues a profile when its DaemonSet changes or an actuator's model changes", () => {
     const ownerReferences = [{ apiVersion: 'v1', kind: 'DeviceProfile', name: 'north', uid: 'north' }]
     const metadata = { name: 'north-collector', ownerReferences }

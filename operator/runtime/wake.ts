@@ -33,6 +33,8 @@ type Labels = Readonly<Record<string, string>>
 
 const BATCH_DELAY_MS = 5_000
 const POD_BATCH_DELAY_MS = 1_000
+/** A hub that merely restarts is usually back by then. */
+const HUB_OUTAGE_MS = 15_000
 
 /** Enqueues every object, then subscribes to the caches. Returns the unsubscribe function. */
 export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
@@ -139,6 +141,11 @@ export function wakeOnHubChanges(caches: Caches, queues: Queues): HubListener {
       else if (change.kind === ChangeKind.PROFILE) wakeProfile(caches, queues, change)
       else if (change.kind === ChangeKind.SITE) queues.sites?.add(change.name)
       else wakeModel(caches, queues, change)
+    },
+    // Only the hub wakes a profile for its collectors, so their status would stay as it was.
+    onDisconnect: () => {
+      for (const { metadata, spec } of caches.profiles.values())
+        if (spec.sensors?.length) queues.profiles.addAfter(toKey(metadata), HUB_OUTAGE_MS)
     },
     // Enqueue everything, because the hub missed any objects that were created or deleted during the outage.
     onReconnect: () => {
