@@ -79,7 +79,8 @@ function checkPods({ nodes, pods }: TestState): Step {
     if (writer?.state?.running) return []
     return [`${node}: ${describePod(pod)}${lacksImage(pod) ? ` ${IMAGE_REMEDY}` : ''}`]
   })
-  const isFinal = nodes.some((node) => lacksImage(byNode.get(node)))
+  // A healthy node that is still starting its pod must not be listed beside one that lacks the image.
+  const isFinal = nodes.filter((node) => lacksImage(byNode.get(node))).length === problems.length
   return problems.length > 0 ? { problems, isFinal } : 'Each node has generated its data.'
 }
 

@@ -36,10 +36,13 @@ const HEALTHY = {
   model: { versions: [{ version: 1 }] } as object,
   campaign: COMPLETED as object,
   failingReads: 0,
+  /** The pods of the first three seconds. */
+  earlyPods: undefined as object[] | undefined,
 }
 
 async function follow(changes: Partial<typeof HEALTHY>) {
   const world = { ...HEALTHY, ...changes }
+  let nowMs = 0
   const objects: Record<string, object> = {
     DeviceProfile: { spec: { nodeSelector: { matchExpressions: [{ key: 'edge', operator: 'Exists' }] } } },
     EdgeModel: { spec: { serving: world.serving }, status: world.model },
@@ -52,11 +55,11 @@ async function follow(changes: Partial<typeof HEALTHY>) {
     get: ({ kind }: { kind: string }) => Promise.resolve(objects[kind]),
     listAll: ({ kind }: { kind: string }) => {
       if (world.failingReads-- > 0) return Promise.reject(new Error('refused'))
-      return Promise.resolve(kind === 'Node' ? world.nodes : world.pods)
+      const pods = nowMs < 3000 ? (world.earlyPods ?? world.pods) : world.pods
+      return Promise.resolve(kind === 'Node' ? world.nodes : pods)
     },
   } as unknown as KubeClient
   const lines: string[] = []
-  let nowMs = 0
   const sleep = async (ms: number): Promise<void> => void (nowMs += ms)
   const hasPassed = await runHelmTest({
     client,
@@ -146,4 +149,15 @@ it.each([
   expect(text).toContain(`FAIL  ${says}`)
   expect(text).not.toContain('FAIL  a:')
   expect({ hasPassed, waitedSeconds }).toEqual({ hasPassed: false, waitedSeconds: waits ? 75 : 0 })
+})
+
+it('does not blame a node that is still starting for the image that another node lacks', async () => {
+  const lacking = aTestPod('b', { waiting: { reason: 'ErrImageNeverPull' } })
+  const starting = aTestPod('a', { waiting: { reason: 'ContainerCreating' } })
+  const { text, waitedSeconds } = await follow({
+    ...withPod(lacking),
+    earlyPods: [...CLOUD, starting, lacking],
+  })
+  expect(text.match(/^FAIL +\w+/gm)).toEqual(['FAIL  b'])
+  expect(waitedSeconds).toBe(3)
 })
