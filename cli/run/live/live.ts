@@ -19,7 +19,7 @@ import { createLogDir } from '../trainers.ts'
 import { listGates, waitForReadings, type Gate } from './campaign-gate.ts'
 import { DEFAULT_MIN_SAMPLES, type LiveFlags } from './options.ts'
 import type { LivePlan } from './plan.ts'
-import { showProfileProblems } from './profile-problems.ts'
+import { keepProfileCounts, showProfileProblems } from './profile-problems.ts'
 import { copyLinkedReadings } from './seed-readings.ts'
 import { keepReadings } from './keep-readings.ts'
 
@@ -123,9 +123,11 @@ function attach(campaign: LocalCampaign, gates: readonly Gate[], outer: Context)
     task.catch((error: unknown) => print(sanitize(`error: ${getErrorMessage(error)}`))),
   )
   const unsubscribe = showProfileProblems(campaign.caches.profiles, print)
+  const printCounts = keepProfileCounts(campaign.caches.profiles, print)
   return {
     [Symbol.asyncDispose]: async () => {
       unsubscribe()
+      printCounts()
       stopping.abort()
       await Promise.all(tasks)
     },

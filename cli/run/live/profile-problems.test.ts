@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { showProfileProblems } from './profile-problems.ts'
+import { keepProfileCounts, showProfileProblems } from './profile-problems.ts'
 
 it('prints a problem of the start only if it lasts, and any other at once', () => {
   vi.useFakeTimers()
@@ -28,4 +28,19 @@ it('prints a problem of the start only if it lasts, and any other at once', () =
   expect(report('NodesSilent', 60)).toEqual([])
   expect(report('Fine', 1)).toEqual(['DeviceProfile "p": Reporting again'])
   expect(report('ModelMismatch', 1)).toEqual(['warning: DeviceProfile "p": Reporting: ModelMismatch: m'])
+})
+
+it('prints the last counts at the end, although disconnected collectors have taken them from the status', () => {
+  const lines: string[] = []
+  const subscribe = (notify: (event: object) => void) => {
+    const last = { skipped: { notJpeg: 2, repeatedFrame: 79 }, ignored: { backlog: 18 } }
+    for (const status of [{ skipped: { notJpeg: 1 } }, last, {}])
+      notify({ object: { metadata: { name: 'p' }, status } })
+    notify({ object: { metadata: { name: 'clean' }, status: {} } })
+    return () => undefined
+  }
+  keepProfileCounts({ subscribe } as never, (line) => lines.push(line))()
+  expect(lines).toEqual([
+    expect.stringContaining('"p" last reported skipped: repeatedFrame 79, notJpeg 2; ignored: backlog 18'),
+  ])
 })

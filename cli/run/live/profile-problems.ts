@@ -1,4 +1,5 @@
 // Prints what `kubectl describe deviceprofile` would show when collecting or reporting fails, and when it recovers.
+import { formatCounts } from '#federation/wire/reports/data-report.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import { toKey } from '#operator/kube/types.ts'
 import type { Caches } from '#operator/runtime/caches.ts'
@@ -42,6 +43,23 @@ export function showProfileProblems(profiles: Caches['profiles'], print: (line: 
   return () => {
     unsubscribe()
     for (const { timer } of pending.values()) clearTimeout(timer)
+  }
+}
+
+/** Returns a function that unsubscribes and prints the counts. A status loses them when its collectors disconnect. */
+export function keepProfileCounts(profiles: Caches['profiles'], print: (line: string) => void): () => void {
+  const lines = new Map<string, string>()
+  const unsubscribe = profiles.subscribe(({ object: { metadata, status } }) => {
+    const parts = (['skipped', 'guessed', 'ignored'] as const).flatMap((kind) =>
+      status?.[kind] ? [`${kind}: ${formatCounts(status[kind])}`] : [],
+    )
+    if (parts.length === 0) return
+    const line = `note: DeviceProfile "${metadata.name}" last reported ${parts.join('; ')} (docs/kinds/deviceprofile.md)`
+    lines.set(toKey(metadata), sanitize(line))
+  })
+  return () => {
+    unsubscribe()
+    for (const line of lines.values()) print(line)
   }
 }
 
