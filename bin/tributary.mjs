@@ -14,6 +14,11 @@ if (major < 24) {
 
 /** Replaces this process (execve), which preserves signal handling, the exit status and the parent process. */
 function runSources() {
+  if (process.platform === 'win32') {
+    process.stderr.write('tributary: an installation from git needs Linux; use WSL\n')
+    process.exitCode = 2
+    return
+  }
   const file = (path) => decodeURIComponent(new URL(path, import.meta.url).pathname)
   const types = [
     '--disable-warning=ExperimentalWarning',

@@ -7,6 +7,7 @@ import { HUB_ROLES } from '#hub/roles.ts'
 import { SIMULATION_ROLES } from '#simulation/roles.ts'
 import { getSiteRoles } from '#site-agent/roles.ts'
 import type { Dependencies } from './dependencies.ts'
+import { explainMissingRuntime } from './platform.ts'
 
 const dependencies: Dependencies = {
   entry: new URL(import.meta.url),
@@ -28,6 +29,7 @@ async function runCommand(): Promise<void> {
 const seed = async () => import('./simulate/seed-thread.ts')
 const roles = { ...EDGE_ROLES, ...STANDALONE_ROLES, ...HUB_ROLES, ...SIMULATION_ROLES, seed }
 
+explainMissingRuntime()
 await runOwnRole({ ...roles, ...getSiteRoles(dependencies) }, async () => {
   const [command, ...args] = process.argv.slice(2)
   await (command === 'edge' ? runEdge(args) : runCommand())

@@ -23,7 +23,7 @@ const asChild = (role: string): string[] => [CHILD_ARGUMENT, role, String(2 ** 3
 
 // Each limit is about a quarter above the actual figure.
 it.each([
-  { name: 'the help', args: ['--help'], files: 20, kilobytes: 130, runsModels: false },
+  { name: 'the help', args: ['--help'], files: 25, kilobytes: 160, runsModels: false },
   {
     name: 'a check without a model file',
     args: ['check', 'manifests'],

@@ -70,6 +70,27 @@ it('creates an example, validates its manifest and inspects its model', async ()
   expect(await tributary('model', 'inspect', 'looked-into/model.onnx')).toContain('learns')
 })
 
+it.each(['darwin', 'win32'])('says in one line that a command needs Linux on %s', async (platform) => {
+  await tributary('new', 'traffic', platform)
+  await writeFile(path.join(home, 'rows.csv'), 'x,y\n1,a\n2,b\n')
+  const preload = path.join(home, `${platform}.mjs`)
+  await writeFile(preload, `Object.defineProperty(process, 'platform', { value: '${platform}' })`)
+  const attempt = async (command: string) =>
+    runAsUser(`${home}/installed/bin:${home}/bin:${SYSTEM_PATH}`, [
+      ...['sh', '-c', `NODE_OPTIONS=--import=${preload} tributary ${command} 2>&1; echo "status $?"`],
+    ])
+  const commands = ['check', 'plan', 'simulate', 'run', 'data inspect'].map(
+    (command) => `${command} ${platform}`,
+  )
+  for (const command of [
+    ...commands,
+    'init mine --data rows.csv --label y',
+    `serve ${platform}/model.onnx --unsigned`,
+  ])
+    expect(await attempt(command), command).toMatch(/^tributary: this command needs Linux, .*\nstatus 1\n$/)
+  expect(await attempt(`check ${platform}/manifests/federated-round.yaml`)).toMatch(/1 valid.*\nstatus 0\n$/)
+})
+
 it('installs the program that completes `kubectl tributary`', async () => {
   const searchPath = `${home}/installed/bin:${home}/bin:${SYSTEM_PATH}`
   expect(await runAsUser(searchPath, ['kubectl_complete-tributary', 'why', '-o', ''])).toBe('json\n:4\n')

@@ -15,6 +15,12 @@ it('exits with a clear error on an unsupported Node.js version', () => {
   expect([status, stderr.toString()]).toEqual([2, 'tributary: needs Node.js 24 or newer; this is 22.22.0\n'])
 })
 
+it('exits with a clear error if it is installed from git on Windows', () => {
+  const windows = "data:text/javascript,Object.defineProperty(process,'platform',{value:'win32'})"
+  const { status, stderr } = spawnSync(process.execPath, [`--import=${windows}`, launcher, '--version'])
+  expect([status, stderr.toString()]).toEqual([2, expect.stringContaining('needs Linux')])
+})
+
 it('includes every file that the CLI imports or copies when installed from git', async () => {
   const { metafile } = await build({
     absWorkingDir: checkoutFolder,

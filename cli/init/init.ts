@@ -13,6 +13,7 @@ import { readModel } from '#training/onnx/read.ts'
 import { isTflite } from '#training/tflite/file/model.ts'
 import { checkFolder, type FolderReport } from '../check/folder.ts'
 import { SCHEMA_COMMENT, writeEditorSchema } from '../new/editor-schema.ts'
+import { requireRuntime } from '../platform.ts'
 import type { InitFlags } from './flags.ts'
 import { prepareMedia } from './media/prepare.ts'
 import { checkChoice, chooseModel } from './model/choose-model.ts'
@@ -39,6 +40,7 @@ export async function init(
   context = UNATTENDED,
 ): Promise<string[]> {
   checkEmpty(folder)
+  if (!flags.draft) await requireRuntime()
   const name = toName(basename(resolve(folder)), 'campaign')
   const { epsilon } = flags
   // The noise grows with the number of parameters.

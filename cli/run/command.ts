@@ -6,6 +6,7 @@ import { getErrorMessage } from '#util/errors.ts'
 import { STATE_DIR_PREFIX } from '#local/state-dir.ts'
 import { addDashboardOptions } from '../dashboard/options.ts'
 import { runAndReportErrors } from '../errors.ts'
+import { requireRuntime } from '../platform.ts'
 import { warmCompileCache } from './compile-cache.ts'
 import { addLiveOptions } from './live/options.ts'
 import type { RunFlags } from './context.ts'
@@ -41,6 +42,7 @@ export function createRunCommand(dependencies: Dependencies): Command {
 }
 
 async function start(folder: string, flags: RunFlags, dependencies: Dependencies): Promise<void> {
+  await requireRuntime()
   const { entry, environment } = dependencies
   // Pods start in other directories, where a relative path would mean something else.
   if (environment['TMPDIR']) environment['TMPDIR'] = resolve(environment['TMPDIR'])

@@ -1,6 +1,7 @@
 import { Command } from 'commander'
 import type { ServeFlags } from '#edge-agent/standalone/settings.ts'
 import type { Dependencies } from '../dependencies.ts'
+import { requireRuntime } from '../platform.ts'
 
 export function createServeCommand(dependencies: Dependencies): Command {
   return new Command('serve')
@@ -42,6 +43,7 @@ export function createServeCommand(dependencies: Dependencies): Command {
       'directory with any of username, password, ca.crt, tls.crt and tls.key for the broker',
     )
     .action(async (source: string, flags: ServeFlags) => {
+      await requireRuntime()
       const { serveAndExit } = await import('./process.ts')
       await serveAndExit(source, flags, dependencies)
     })
