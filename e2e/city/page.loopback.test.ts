@@ -33,16 +33,17 @@ let page: Page
 let refresher: NodeJS.Timeout
 
 const city = {
-  modelVersion: 1,
+  forecastVersion: 1,
+  detectorVersion: 1,
   jammed: [] as string[],
   blocked: [] as string[],
   lost: '',
-  timeMs: clock.now() - 10_000,
+  timeMs: clock.now() - 3_600_000,
 }
 
 /** Gives every road a new prediction of both models. */
 function report(): void {
-  const { modelVersion, jammed, blocked, lost } = city
+  const { forecastVersion, detectorVersion, jammed, blocked, lost } = city
   const timeMs = ++city.timeMs
   for (const { name: device, district } of map.segments) {
     const plan = jammed.includes(device) ? 'relief' : 'normal'
@@ -54,8 +55,12 @@ function report(): void {
       actuators: [{ name: 'signals', desired: plan, delivered: plan, failSafe: false }],
       ...(district === lost && { staleSinceMs: timeMs }),
     }
-    const forecast = { modelVersion, timeMs, values: [jammed.includes(device) ? 8 : 1] }
-    const detection = { modelVersion, timeMs, class: blocked.includes(device) ? 'blocked' : 'clear' }
+    const forecast = { modelVersion: forecastVersion, timeMs, values: [jammed.includes(device) ? 8 : 1] }
+    const detection = {
+      modelVersion: detectorVersion,
+      timeMs,
+      class: blocked.includes(device) ? 'blocked' : 'clear',
+    }
     store.set({ ...twin, dataset: 'congestion', model: 'congestion', prediction: forecast })
     store.set({ ...twin, dataset: 'incidents', model: 'incidents', prediction: detection })
   }
@@ -78,6 +83,7 @@ function startApp(environment: Record<string, string> = {}): ProcessGroup {
 }
 
 const readNotice = (): Promise<string> => page.locator('#notice').innerText()
+const readTraining = (): Promise<string> => page.locator('#training').innerText()
 const countRoads = (state: string): Promise<number> => page.locator(`#map .road[data-state=${state}]`).count()
 
 beforeAll(async () => {
@@ -105,22 +111,45 @@ it('says that the traffic is simulated, and why the twins API refuses until the 
   await expect.poll(readNotice).toContain('No predictions have arrived yet')
 })
 
-it('ignores the predictions of untrained models', async () => {
+it('shows the first training, and no fault, while the predictions are about the history', async () => {
   Object.assign(city, { jammed: ['B3B4'], blocked: ['D3E3'] })
   refresher = setInterval(report, 300)
-  await expect.poll(readNotice).toContain('Training has not finished')
+  await expect.poll(() => readCard(page, 'Edge nodes')).toMatch(/( v1 v1 Collecting.*){4}/)
+  expect(await readTraining()).toContain('The first training: 0 of 3 steps are done')
+  expect([await readNotice(), await countRoads('missing')]).toEqual(['', 80])
+})
+
+it('ignores the predictions of untrained models', async () => {
+  city.timeMs = clock.now() - 10_000
+  await expect.poll(readTraining).toContain('1 of 3 steps are done')
+  expect(await readNotice()).toBe('')
   expect(await countRoads('missing')).toBe(80)
   expect(await readCard(page, 'Leave in ten minutes')).toContain('No current forecast for 8 of 8 roads')
   expect(await readCard(page, 'Incidents')).toContain('No blocked lane is detected. Not watched:')
 })
 
+it('keeps the finished step of a node that is lost during the training, and says that a round may wait', async () => {
+  city.lost = 'northeast'
+  await expect.poll(readTraining).toMatch(/history: done on 4 of 4[^]*waiting for an unreachable node/)
+  city.lost = ''
+})
+
+it('uses the model that is trained first, and counts its step', async () => {
+  city.forecastVersion = 2
+  await expect
+    .poll(readTraining)
+    .toMatch(/2 of 3 steps[^]*forecast: done on 4 of 4[^]*detector: done on 0 of 4/)
+  await expect.poll(() => countRoads('free')).toBe(79)
+  expect(await findAxeViolations(page)).toEqual([])
+})
+
 it('shows forecasts, signals, and an incident with its emergency route', async () => {
-  city.modelVersion = 2
+  city.detectorVersion = 2
   await expect.poll(() => readCard(page, 'Incidents')).toMatch(/Lane blocked on D3E3 .* C0 → .* → E3$/)
   expect([await countRoads('jammed'), await countRoads('free')]).toEqual([1, 79])
   expect(await readCard(page, 'Signals')).toMatch(/relief plan.*: B3B4$/)
   expect(await page.locator('#map .route.emergency').count()).toBe(1)
-  expect(await readNotice()).toBe('')
+  expect([await readNotice(), await readTraining()]).toEqual(['', ''])
   expect(await readCard(page, 'Edge nodes')).toContain(`southeast ${MARKUP} v2 v2 Live`)
   await expect.poll(() => app.output).toContain('alert: the lane of D3E3 is blocked')
 })

@@ -1,10 +1,10 @@
 // The city as its twins describe it. Each road has a twin in the data set `congestion` and one in `incidents`.
 import { type AlertState, updateAlert } from './alerts.ts'
 import type { CityMap, RoadSegment } from './city-map.ts'
-import { getLevel, isUsable, type Prediction } from './prediction.ts'
+import { getLevel, isTrained, isUsable, type Prediction } from './prediction.ts'
 import { planEmergencyRoute, planRoute, type Trip } from './routes.ts'
 import type { Twin, TwinEvent, TwinKey } from './twins.ts'
-import type { DistrictView, RoadView, View } from './view.ts'
+import type { DistrictView, RoadView, TrainingView, View } from './view.ts'
 
 /** Ten simulated minutes. By then, the time that a forecast was for has passed. */
 const MAX_AGE_MS = 20_000
@@ -22,6 +22,8 @@ export class City {
   readonly #log: (line: string) => void
   readonly #entries = new Map<string, Entry>()
   readonly #alerts = new Map<string, AlertState>()
+  /** Districts that have had a current prediction, and have therefore stored the history. */
+  readonly #caughtUp = new Set<string>()
   /** Twins of an earlier connection that the current one has not repeated yet. */
   #unconfirmed = new Set<string>()
   #problem: string | undefined = 'the application is connecting to the twins API'
@@ -62,13 +64,14 @@ export class City {
     const blocked = alerts.map(({ segment }) => segment)
     const usual = planRoute(map, [], trip).segments
     const usualMap = { ...map, segments: map.segments.filter(({ name }) => usual.includes(name)) }
-    const districts = Map.groupBy(map.segments, ({ district }) => district)
+    const districts = [...Map.groupBy(map.segments, ({ district }) => district)]
+      .sort(([a], [b]) => a.localeCompare(b))
+      .map(([name, roads]) => this.#describeDistrict(name, roads, nowMs))
     return {
       problem: this.#problem,
       roads: map.segments.map((segment) => this.#describeRoad(segment, nowMs)),
-      districts: [...districts.keys()]
-        .sort()
-        .map((name) => this.#describeDistrict(name, districts.get(name) ?? [], nowMs)),
+      districts,
+      training: describeTraining(districts, this.#caughtUp.size),
       incidents: alerts.map((alert) => ({
         ...alert,
         isStale: alert.isStale || (this.#predict('incidents', alert.segment, nowMs)?.isStale ?? true),
@@ -92,7 +95,9 @@ export class City {
     if (old && old.twin.node !== twin.node && old.madeMs > madeMs) return
     this.#entries.set(key, { twin, madeMs })
     this.#unconfirmed.delete(key)
-    if (!this.map.segments.some(({ name }) => name === twin.device)) {
+    const road = this.map.segments.find(({ name }) => name === twin.device)
+    if (road && nowMs - madeMs <= MAX_AGE_MS) this.#caughtUp.add(road.district)
+    if (!road) {
       if (!old) this.#log(`ignoring the twin ${JSON.stringify(key)}: the map has no such road`)
     } else if (twin.dataset === 'incidents') this.#updateAlert(twin.device, nowMs)
   }
@@ -123,7 +128,8 @@ export class City {
     const road = { name, plan: signal?.delivered, desiredPlan: signal?.desired }
     if (forecast && isUsable(forecast))
       return { ...road, state: getLevel(forecast.value), slowdown: forecast.value }
-    return { ...road, state: (forecast?.isStale ?? twin?.stale) ? 'stale' : 'missing' }
+    const isStale = forecast && isTrained(forecast.modelVersion) ? forecast.isStale : twin?.stale
+    return { ...road, state: isStale ? 'stale' : 'missing' }
   }
 
   #describeDistrict(name: string, roads: readonly RoadSegment[], nowMs: number): DistrictView {
@@ -136,11 +142,12 @@ export class City {
         .sort((a, b) => b.timeMs - a.timeMs)
         .at(0),
     )
-    const state = this.#problem === undefined ? getDistrictState(twins, forecast, detection) : 'unknown'
+    const state = getDistrictState(twins, [forecast, detection], this.#caughtUp.has(name))
     return {
       name,
-      state,
+      state: this.#problem === undefined ? state : 'unknown',
       node: twins[0]?.node,
+      isWatched: detection !== undefined && isUsable(detection),
       forecastVersion: forecast?.modelVersion,
       detectorVersion: detection?.modelVersion,
     }
@@ -150,11 +157,24 @@ export class City {
 /** @param forecast the district's newest, as is `detection` */
 function getDistrictState(
   twins: readonly Twin[],
-  forecast?: Prediction,
-  detection?: Prediction,
+  [forecast, detection]: readonly (Prediction | undefined)[],
+  hasHistory: boolean,
 ): DistrictView['state'] {
   if (twins.some(({ stale }) => stale)) return 'unreachable'
   if (!forecast || !detection) return 'waiting'
+  // Training needs no new readings, and it delays the predictions of a small machine.
+  if (!isTrained(forecast.modelVersion) || !isTrained(detection.modelVersion))
+    return hasHistory ? 'training' : 'collecting'
   if (forecast.isStale || detection.isStale) return 'silent'
   return isUsable(forecast) && isUsable(detection) ? 'live' : 'training'
+}
+
+function describeTraining(districts: readonly DistrictView[], history: number): TrainingView | undefined {
+  if (!districts.some(({ state }) => state === 'collecting' || state === 'training')) return undefined
+  const count = (isDone: (district: DistrictView) => boolean): number => districts.filter(isDone).length
+  return {
+    history,
+    forecast: count(({ forecastVersion }) => isTrained(forecastVersion)),
+    detector: count(({ detectorVersion }) => isTrained(detectorVersion)),
+  }
 }

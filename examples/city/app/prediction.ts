@@ -20,8 +20,12 @@ const LEVEL_FROM = { slow: 1.5, jammed: 2.5 }
 /** Version 1 is the imported file, whose weights are random. */
 const FIRST_TRAINED_VERSION = 2
 
+export function isTrained(modelVersion = 0): boolean {
+  return modelVersion >= FIRST_TRAINED_VERSION
+}
+
 export function isUsable({ value, modelVersion, isStale }: Prediction): boolean {
-  return !isStale && modelVersion >= FIRST_TRAINED_VERSION && Number.isFinite(value)
+  return !isStale && isTrained(modelVersion) && Number.isFinite(value)
 }
 
 export function getLevel(slowdown: number): Level {

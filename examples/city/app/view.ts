@@ -18,11 +18,23 @@ export interface DistrictView {
   readonly name: string
   /** Absent until the district has a twin. */
   readonly node: string | undefined
-  /** `silent`: the node is connected, but its predictions are old. `unknown`: the twins API is unreachable. */
-  readonly state: 'waiting' | 'training' | 'live' | 'silent' | 'unreachable' | 'unknown'
+  /**
+   * `collecting`: a model is untrained, and all predictions so far were about the history.
+   * `silent`: the node is connected, but its trained models' predictions are old. `unknown`: the twins API is unreachable.
+   */
+  readonly state: 'waiting' | 'collecting' | 'training' | 'live' | 'silent' | 'unreachable' | 'unknown'
+  /** Whether a trained detector has a current prediction. */
+  readonly isWatched: boolean
   /** Model versions. */
   readonly forecastVersion: number | undefined
   readonly detectorVersion: number | undefined
+}
+
+/** Each field counts the districts that have finished a step. Twins do not say in which round a campaign is. */
+export interface TrainingView {
+  readonly history: number
+  readonly forecast: number
+  readonly detector: number
 }
 
 export interface View {
@@ -30,6 +42,8 @@ export interface View {
   readonly problem: string | undefined
   readonly roads: readonly RoadView[]
   readonly districts: readonly DistrictView[]
+  /** Present while a connected node predicts with an untrained model. */
+  readonly training: TrainingView | undefined
   readonly incidents: readonly (Alert & { readonly route: Route })[]
   readonly route: Route
   /** The route that free-flow times suggest, with the time that the forecasts give it. */

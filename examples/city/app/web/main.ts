@@ -55,7 +55,8 @@ function disconnect(): void {
     ...view,
     problem: 'the page has lost its connection to the application',
     roads: view.roads.map(({ name, plan }) => ({ name, plan, state: 'stale' })),
-    districts: view.districts.map((district) => ({ ...district, state: 'unknown' })),
+    training: undefined,
+    districts: view.districts.map((district) => ({ ...district, state: 'unknown', isWatched: false })),
     incidents: view.incidents.map((incident) => ({ ...incident, isStale: true })),
   })
 }

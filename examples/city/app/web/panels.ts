@@ -8,11 +8,8 @@ const NODE_STATES: Record<DistrictView['state'], { label: string; tone: string; 
   live: { label: 'Live', tone: 'good' },
   unknown: { label: 'Unknown', tone: '' },
   waiting: { label: 'Waiting', tone: '', notice: 'No predictions have arrived yet for' },
-  training: {
-    label: 'Training',
-    tone: 'warn',
-    notice: 'Training has not finished. Untrained models are ignored in',
-  },
+  collecting: { label: 'Collecting', tone: '' },
+  training: { label: 'Training', tone: 'warn' },
   silent: {
     label: 'No readings',
     tone: 'warn',
@@ -32,6 +29,7 @@ const tableRow = (...cells: Child[]): Element => html('tr', {}, ...cells.map((ce
 
 export function showPanels(view: View): void {
   showConnection(view)
+  show('training', ...describeTraining(view))
   show('trip', ...describeTrip(view))
   showIncidents(view)
   show('signals', ...describeSignals(view.roads))
@@ -47,6 +45,40 @@ function showConnection({ problem, districts }: View): void {
   })
   if (problem !== undefined) show('notice', `Nothing here is current: ${problem}. Retrying.`)
   else show('notice', ...(notices.length > 0 ? [notices.join(' ')] : []))
+}
+
+function describeTraining({ training, districts }: View): Child[] {
+  if (!training) return []
+  const steps = [
+    ['Collect the history', training.history],
+    ['Train the forecast', training.forecast],
+    ['Train the detector', training.detector],
+  ] as const
+  const max = districts.length
+  const done = steps.filter(([, value]) => value === max).length
+  const items = steps.map(([name, value]) =>
+    html(
+      'li',
+      {},
+      html('p', {}, html('strong', {}, name), `: done on ${value} of ${max} nodes`),
+      html('progress', { value, max, 'aria-label': name }),
+    ),
+  )
+  return [
+    html('h2', {}, `The first training: ${done} of ${steps.length} steps are done`),
+    html('ol', {}, ...items),
+    ...(districts.some(({ state }) => state === 'unreachable')
+      ? [paragraph('caveat', 'A round may be waiting for an unreachable node.')]
+      : []),
+    paragraph(
+      'muted',
+      'This takes a few minutes, and the page ignores a model until it is trained. The terminal of ',
+      html('code', {}, 'tributary run'),
+      ' or ',
+      html('code', {}, 'kubectl -n city get federatedrounds'),
+      ' shows each round.',
+    ),
+  ]
 }
 
 function describeTrip({ route, usualRoute }: View): Child[] {
@@ -77,7 +109,7 @@ function listCaveats({ segments, withoutForecast, blocked }: Route): Element[] {
 
 function showIncidents({ incidents, districts }: View): void {
   const blocked = list.format(incidents.map(({ segment }) => segment))
-  const unwatched = districts.filter(({ state }) => state !== 'live').map(({ name }) => name)
+  const unwatched = districts.filter(({ isWatched }) => !isWatched).map(({ name }) => name)
   show(
     'alert',
     blocked === '' ? 'No blocked lane is detected.' : badge('bad', `Lane blocked on ${blocked}`),
