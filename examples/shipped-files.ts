@@ -1,7 +1,14 @@
 // The files that `tributary new` copies, as globs. A release and the `files` of package.json must contain them.
 
 /** Relative to the directory of an example with a container trainer. */
-export const TRAINER_FILES = ['*.py', 'Containerfile', 'README.md', 'pyproject.toml', 'requirements.txt']
+export const TRAINER_FILES = [
+  '*.py',
+  '*.yaml',
+  'Containerfile',
+  'README.md',
+  'pyproject.toml',
+  'requirements.txt',
+]
 
 /** Relative to python/: what pip needs to install tributary-fl. */
 export const PYTHON_PACKAGE_FILES = ['pyproject.toml', 'README.md', 'src/**/*.py', 'src/*/py.typed']

@@ -101,14 +101,23 @@ describe('detection example', () => {
     // Without weights, every anchor gives the background and both classes the same probability.
     writeFileSync(join(dir, 'zeros'), new Float32Array(parameterCount))
     const version = await compiler.publish({ model, manifest, parameters: join(dir, 'zeros') })
-    const [boxes, scores, labels] = await detect('trained', getPath(version))
-    expect([boxes, scores, labels]).toMatchObject([
+    const [count, boxes, scores, labels] = await detect('trained', getPath(version))
+    expect([count, boxes, scores, labels]).toMatchObject([
+      { name: 'count', shape: [1, 1], data: [0] },
       { name: 'boxes', shape: [1, 10, 4] },
       { name: 'scores', shape: [1, 10] },
       { name: 'labels', shape: [1, 10] },
     ])
     expect(scores?.data[0]).toBeCloseTo(1 / 3, 5)
     expect(boxes?.data.filter((edge) => !(edge >= 0 && edge <= 1))).toEqual([])
-    expect((await detect('initial', model))[1]?.data[0]).toBeGreaterThan(0.34)
+    expect((await detect('initial', model))[2]?.data[0]).toBeGreaterThan(0.34)
+  })
+
+  it("gives the camera's actuator and twin the example's model", () => {
+    const { spec } = parse(readText(import.meta.dirname, 'camera.yaml')) as { spec: unknown }
+    expect(DeviceProfileSpec.parse(spec)).toMatchObject({
+      datasets: [{ name: 'frames', report: { model: 'detection' } }],
+      actuators: [{ dataset: 'frames', model: 'detection' }],
+    })
   })
 })

@@ -12,6 +12,7 @@ CLASSES = ["car", "pedestrian"]
 HEIGHT, WIDTH = 96, 128
 CANDIDATES, DETECTIONS = 60, 10
 MAX_OVERLAP = 0.4
+MIN_SCORE = 0.5
 
 
 def normalize(channels: int) -> nn.Module:
@@ -67,7 +68,7 @@ class Detector(nn.Module):
         return losses["bbox_regression"] + losses["classification"]
 
     def forward(self, image: Tensor) -> dict[str, Tensor]:
-        """Returns the best DETECTIONS boxes of each image.
+        """Returns the best DETECTIONS boxes of each image, and how many of them reach MIN_SCORE.
 
         SSD's own forward loops over the images and returns lists of any length. Agents serve tensors with the batch
         first, from a graph without loops.
@@ -77,7 +78,9 @@ class Detector(nn.Module):
         boxes = self.decode(outputs["bbox_regression"])
         boxes, scores, labels = select_best(boxes, scores, labels, CANDIDATES)
         boxes, scores, labels = select_best(boxes, scores * is_unsuppressed(boxes, labels), labels, DETECTIONS)
-        return {"boxes": boxes, "scores": scores, "labels": labels}
+        # Actuators and twins read the first output.
+        count = (scores >= MIN_SCORE).float().sum(-1, keepdim=True)
+        return {"count": count, "boxes": boxes, "scores": scores, "labels": labels}
 
     def decode(self, offsets: Tensor) -> Tensor:
         offsets = offsets / torch.tensor(self.ssd.box_coder.weights)

@@ -161,8 +161,13 @@ const mismatch = (text: string) => ({
 
 it.each([
   { model: 'color', want: { level: 2, name: 'blue' } },
-  { model: 'mask', want: mismatch('a value for each pixel') },
-  { model: 'map', want: mismatch('a value for each pixel') },
+  {
+    model: 'mask',
+    want: mismatch(
+      'export the model with a number, such as a count, or with class scores as its first output',
+    ),
+  },
+  { model: 'map', want: mismatch('the first output of city.map has the shape [1, 3, 2, 2]') },
   { model: 'large', want: mismatch('an actuator reads at most 1048576') },
 ])('takes only one class per frame from the $model model', async ({ model, want }) => {
   const sample = [{ timeMs: 0, values: [], jpeg: plainPng('blue') }]
@@ -217,7 +222,7 @@ it.each([
 
 it.each([
   { model: 'color', asked: FRAME, want: { summary: { classes: ['blue'], probabilities: { length: 3 } } } },
-  { model: 'mask', asked: FRAME, want: mismatch('a value for each pixel, but a report needs') },
+  { model: 'mask', asked: FRAME, want: mismatch('but a report needs one result for the frame') },
   { model: 'untrained', asked: {}, want: mismatch('no anomaly threshold yet') },
   { model: 'wide', asked: {}, want: { level: 0, summary: mismatch('returns 257 values') } },
 ])('gives a twin at most a class from the $model model', async ({ model, asked, want }) => {

@@ -259,7 +259,7 @@ function assertReadable(response: IncomingMessage, request: PredictionRequest): 
   )
 }
 
-/** Values for each pixel, such as a mask or a depth map, must not pass for class scores. */
+/** A mask, a depth map or a list of boxes must not pass for class scores. */
 function assertNoMask(
   request: PredictionRequest,
   { outputs: [first] }: z.infer<typeof InferenceResponse>,
@@ -267,7 +267,7 @@ function assertNoMask(
   if (!first || first.shape.filter((size) => size > 1).length <= 1) return
   throw new PredictionError(
     'ModelMismatch',
-    `${request.model} predicts a value for each pixel, but ${nameUser(request)} needs one for the frame: use a classifier`,
+    `the first output of ${request.model} has the shape [${first.shape.join(', ')}], but ${nameUser(request)} needs one result for the frame: export the model with a number, such as a count, or with class scores as its first output`,
   )
 }
 

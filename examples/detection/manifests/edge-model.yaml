@@ -7,7 +7,7 @@ metadata:
 spec:
   source:
     storageUri: configmap://detection-model/model.onnx
-    digest: sha256:b5930bb6bec1914655ddfc9d704092bc1c0621d705c2c13e32df024d16f9879c
+    digest: sha256:9acba0fdd0466f1a9cd6bf1910a649c666d9136e6abfa09738bcc0662b28a393
   inputs:
     - image: {} # stretched to the model's 128 x 96 pixels, with values from 0 to 1
   serving:
