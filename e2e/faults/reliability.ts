@@ -127,7 +127,10 @@ export const RELIABILITY: Page = {
     moves: {
       text:
         'The hub [moves](../guides/backup.md#move-the-hub) to another node and address during a campaign, and back ' +
-        'after that node is lost. Local volumes that the suite creates stand in for those of K3s. Twenty backups are taken at random moments of a campaign, and each is restored.',
+        'after that node is lost. It also moves to another storage class. Local volumes that the suite creates stand in for those of K3s. Twenty backups are taken at random moments of a campaign, and each is restored.',
+    },
+    city: {
+      text: 'Chromium watches the page of the example `city` while a node is cut off, the hub restarts and the application loses its role.',
     },
     alerts: {
       text:
