@@ -89,6 +89,10 @@ it.each(['darwin', 'win32'])('says in one line that a command needs Linux on %s'
   ])
     expect(await attempt(command), command).toMatch(/^tributary: this command needs Linux, .*\nstatus 1\n$/)
   expect(await attempt(`check ${platform}/manifests/federated-round.yaml`)).toMatch(/1 valid.*\nstatus 0\n$/)
+  await tributary('new', 'flower', `${platform}-weights`)
+  const serve = `serve ${platform}-weights/model.safetensors --unsigned --port 0 --state-folder ${platform}-state`
+  const untilActive = `>${platform}.log & until grep -q activated ${platform}.log || ! kill -0 $!; do sleep 0.2; done; kill $!; wait $!`
+  expect(await attempt(`${serve} ${untilActive}`)).toBe('status 0\n')
 })
 
 it('installs the program that completes `kubectl tributary`', async () => {

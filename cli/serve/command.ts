@@ -43,7 +43,8 @@ export function createServeCommand(dependencies: Dependencies): Command {
       'directory with any of username, password, ca.crt, tls.crt and tls.key for the broker',
     )
     .action(async (source: string, flags: ServeFlags) => {
-      await requireRuntime()
+      // A safetensors version needs no runtime. For other sources, the log gives this error when a version needs one.
+      if (source.endsWith('.onnx')) await requireRuntime()
       const { serveAndExit } = await import('./process.ts')
       await serveAndExit(source, flags, dependencies)
     })
