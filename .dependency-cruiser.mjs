@@ -154,6 +154,12 @@ const rules = [
     under(`${PROGRAMS}|crds`),
   ),
   rule(
+    'no-program-in-collection',
+    'The operator and a site share the builder of what a collector runs.',
+    sourcesUnder('libraries/collection'),
+    under(PROGRAMS),
+  ),
+  rule(
     'no-edge-code-in-cloud',
     'Cloud and edge share only the protocol, and local/ runs pods as separate processes.',
     sourcesUnder('operator|hub|cli/libraries/local'),
@@ -163,7 +169,7 @@ const rules = [
     'no-cloud-code-in-edge',
     'Cloud and edge share only the protocol.',
     sourcesUnder('edge-agent'),
-    under('operator|hub|crds'),
+    under('operator|hub|crds|libraries/collection'),
   ),
   rule(
     'site-only-from-entries',

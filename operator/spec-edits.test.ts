@@ -6,7 +6,7 @@ import { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { ModelState, ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { announce } from '#federation/capabilities/flags.ts'
-import { buildCollectorConfig } from './device-profile/collector-config.ts'
+import { buildNodeConfig } from './device-profile/agent-access.ts'
 import { decide } from './edge-model/decide.ts'
 import type { DeviceProfile } from './runtime/types.ts'
 import { aCampaign, aNode, aProfile, T0 } from './testing/builders.ts'
@@ -111,7 +111,7 @@ function configureActuator(edited?: string): string {
   const datasets = ['a', 'b'].map((name) => ({ name, sensor: name }))
   const sensors = ['a', 'b'].map((name) => ({ name }))
   const spec = { datasets, sensors, actuators: [build(ACTUATOR_EDITS, edited)] }
-  return buildCollectorConfig({ ...aProfile(), spec } as unknown as DeviceProfile, new Map())
+  return buildNodeConfig({ ...aProfile(), spec } as unknown as DeviceProfile, new Map())
 }
 
 it('has an edit for each field', () => {

@@ -94,6 +94,7 @@ const REJECTED: Record<string, readonly Import[]> = {
     ['hub', '#data-readers/read.ts'],
     ['cli/libraries/local', '#edge-agent/trainer/trainer.ts'],
   ],
+  'no-program-in-collection': [['libraries/collection', '#operator/kube/apply.ts']],
   'no-cloud-code-in-edge': [
     ['edge-agent', '#hub/hub.ts'],
     ['edge-agent', '../hub/hub.ts'],

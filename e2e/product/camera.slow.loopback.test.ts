@@ -16,7 +16,7 @@ import {
 } from '#edge-agent/testing/collector-process.ts'
 import type { CollectorReport } from '#federation/wire/generated/tributary.ts'
 import { TestHub } from '#federation/wire/testing/test-hub.ts'
-import { buildCollectorConfig } from '#operator/device-profile/collector-config.ts'
+import { buildNodeConfig } from '#operator/device-profile/agent-access.ts'
 import { aProfile } from '#operator/testing/builders.ts'
 import {
   LAMP_MODEL,
@@ -60,7 +60,7 @@ async function collect(
 ) {
   const profile = { ...aProfile(), namespace: 'default', spec: DeviceProfileSpec.parse(spec) }
   const models = new Map([['frames', EdgeModelSpec.parse(CAMPAIGN[0]?.spec)]])
-  const config = JSON.parse(buildCollectorConfig(profile, models)) as Pick<CollectorSettings, 'sensors'>
+  const config = JSON.parse(buildNodeConfig(profile, models)) as Pick<CollectorSettings, 'sensors'>
   const collector = await startCollector(dir, { ...settings, ...config })
   onTestFinished(async () => {
     await collector.kill('SIGKILL')

@@ -13,7 +13,7 @@ import {
 } from '#federation/wire/generated/tributary.ts'
 import { Mosquitto } from '#e2e/broker/mosquitto.ts'
 import { PROFILE as COLLECTOR, startCollector } from '#edge-agent/testing/collector-process.ts'
-import { buildCollectorConfig } from '#operator/device-profile/collector-config.ts'
+import { buildNodeConfig } from '#operator/device-profile/agent-access.ts'
 import { aSensorProfile } from '#operator/device-profile/testing/builders.ts'
 import { bearer, call } from '../testing/clients.ts'
 import { operatorToken, podToken } from '../testing/fakes.ts'
@@ -67,7 +67,7 @@ it('receives reports from a real collector whose configuration the operator gene
   const hub = { ...scenario.endpoint, host: '127.0.0.1', readToken: () => Promise.resolve(podToken('d')) }
   const mqtt = { address: `mqtt://127.0.0.1:${broker.port}`, topic: 'traffic/{device}/minute' }
   const sensors = [{ name: 'segments', mqtt, properties: [{ name: 'speed' }] }]
-  const text = buildCollectorConfig(aSensorProfile({ sensors, actuators: [] }), new Map())
+  const text = buildNodeConfig(aSensorProfile({ sensors, actuators: [] }), new Map())
   const running = await startCollector(dir, { hub, ...(JSON.parse(text) as { sensors: object[] }) })
   try {
     await until(async () => (await readState(COLLECTOR, 'city')).collectors === 1)

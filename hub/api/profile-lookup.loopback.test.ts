@@ -10,7 +10,7 @@ import { Mosquitto } from '#e2e/broker/mosquitto.ts'
 import { PROFILE, readReadings, startCollector } from '#edge-agent/testing/collector-process.ts'
 import { createTokenIssuer } from '#federation/coordinator/server/token-issuer.ts'
 import type { ProfileFound, ProfileQuery } from '#federation/wire/generated/tributary.ts'
-import { buildCollectorConfig } from '#operator/device-profile/collector-config.ts'
+import { buildNodeConfig } from '#operator/device-profile/agent-access.ts'
 import { aSensorProfile } from '#operator/device-profile/testing/builders.ts'
 import { bearer, call } from '../testing/clients.ts'
 import { podToken } from '../testing/fakes.ts'
@@ -114,7 +114,7 @@ it('stops a collector only when its profile is gone, and keeps it stopped until 
     sensors: [{ name: 'road', mqtt, properties: [{ name: 'speed' }] }],
     actuators: [],
   })
-  const { sensors } = JSON.parse(buildCollectorConfig(profile, new Map())) as { sensors: object[] }
+  const { sensors } = JSON.parse(buildNodeConfig(profile, new Map())) as { sensors: object[] }
   const start = async (port: number) => {
     const hub = { ...scenario.endpoint, port, host: '127.0.0.1', readToken: () => issuer.issue(OWNER) }
     const collector = await startCollector(dir.path, { hub, sensors })

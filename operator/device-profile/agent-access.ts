@@ -2,6 +2,8 @@
 // Secrets from its own namespace. The operator mounts only these entries, not the private key or feedback tokens.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { buildCollectorConfig } from '#collection/collector-config.ts'
+import { type DeclaredModel, describeModels } from '#collection/describe-model.ts'
 import { API_VERSION, COMPONENTS, LABELS } from '#crds/common/names.ts'
 import { listModelNames } from '#crds/device-profile/device-profile.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
@@ -10,6 +12,7 @@ import { secrets } from '#operator/kube/resources.ts'
 import type { Secret } from '#operator/kube/resources.ts'
 import type { Applied } from '#operator/kube/types.ts'
 import type { DeviceProfileResource } from '../runtime/custom-resources.ts'
+import type { DeviceProfile } from '../runtime/types.ts'
 
 /** The only Secret that the operator may write outside its own namespace. */
 export const AGENT_ACCESS_SECRET = 'tributary-agent-access'
@@ -23,6 +26,16 @@ export interface AgentProtection {
 /** Sensors do not call the agent. */
 export const callsAgent = ({ spec }: Pick<DeviceProfileResource, 'spec'>): boolean =>
   listModelNames(spec).length > 0
+
+/** The value of TRIBUTARY_COLLECTION. */
+export function buildNodeConfig(
+  profile: DeviceProfile,
+  models: ReadonlyMap<string, DeclaredModel>,
+  protection?: AgentProtection,
+): string {
+  const access = protection && { secret: AGENT_ACCESS_SECRET, tls: protection.tlsFolder !== undefined }
+  return buildCollectorConfig(profile, describeModels(models), access)
+}
 
 /** The operator does not watch Secrets, so it reapplies the copy at this interval to undo edits and deletions. */
 const REAPPLY_MS = 5 * 60_000

@@ -6,7 +6,7 @@ import { getDatabasePath } from '#edge-agent/collector/collector.ts'
 import { parseCollectorConfig } from '#edge-agent/collector/configuration.ts'
 import { aNode } from '#operator/testing/builders.ts'
 import { evaluateCollecting } from './collecting-condition.ts'
-import { buildCollectorConfig } from './collector-config.ts'
+import { buildNodeConfig } from './agent-access.ts'
 import { buildDaemonSet } from './daemon-set.ts'
 import { aCollection, aModelSpec, aSensorProfile, settings } from './testing/builders.ts'
 
@@ -18,7 +18,7 @@ const IMAGE_MODEL = withInputs({ image: {} })
 const withSensor = (fields: object) => aSensorProfile({ sensors: [{ name: 'segments', ...fields }] })
 
 function configure(profile: ReturnType<typeof withSensor>, model = IMAGE_MODEL) {
-  return parseCollectorConfig(buildCollectorConfig(profile, new Map([['traffic', model]])))
+  return parseCollectorConfig(buildNodeConfig(profile, new Map([['traffic', model]])))
 }
 
 describe('a DeviceProfile with a camera', () => {

@@ -1,20 +1,19 @@
 // Computes the Collecting condition: whether a profile's sensors deliver readings and, if not, why.
-import type { Sensor } from '#crds/device-profile/sensors.ts'
+import { findConfigError } from '#collection/collector-config.ts'
+import { toModelFacts } from '#collection/describe-model.ts'
+import { type ModelUse, findMismatch } from '#collection/model-fit.ts'
 import { profileProblem, type Reason } from '#crds/problems/problems.ts'
 import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { CollectionState } from '#federation/wire/generated/tributary.ts'
 import { PROBLEMS } from '#federation/wire/reports/collector-problems.ts'
-import { mergeInputs } from '#training/data/inputs.ts'
 import { formatClauses } from '#util/text/shorten.ts'
 import { hubUnreachable } from '../runtime/conditions.ts'
 import type { ConditionState } from '../runtime/conditions.ts'
 import type { DeviceProfile, NodeView, PodView } from '../runtime/types.ts'
 import { toleratesNode } from './collector-pods.ts'
-import { findSensor, findCalendar, findConfigError, buildCollectorConfig } from './collector-config.ts'
-import { findClassProblem, findInputKindProblem } from './model-outputs.ts'
-import type { Models, ModelUse } from './collector-config.ts'
+import { buildNodeConfig } from './agent-access.ts'
 import { getDaemonSetName } from './daemon-set.ts'
-import type { CollectionView } from './observe.ts'
+import type { CollectionView, Models } from './observe.ts'
 
 /** @param nodes the nodes that the profile selects */
 export function evaluateCollecting(
@@ -60,11 +59,6 @@ export const falseVerdict = (reason: Reason, message: string): ConditionState =>
   message,
 })
 
-const explainNoInputs = ({ isWeightsOnly }: { isWeightsOnly?: boolean }): string =>
-  isWeightsOnly
-    ? 'is a safetensors file, which agents store but do not serve: use an ONNX model'
-    : 'has no inputs'
-
 function checkActuators(profile: DeviceProfile, models: Models): ConditionState | undefined {
   return profile.spec.actuators
     ?.map((actuator) => checkModelUse(profile, models, { ...actuator, user: `actuator ${actuator.name}` }))
@@ -80,31 +74,8 @@ export function checkModelUse(
   const { user, model } = use
   const found = models.get(model)
   if (!found) return { status: 'False', ...profileProblem('ModelNotFound', model, namespace, user) }
-  if (!found.inputs?.length)
-    return falseVerdict('ModelMismatch', `${user}: EdgeModel ${model} ${explainNoInputs(found)}`)
-  const sensor = findSensor(use, spec)
-  const { hour, weekday, weekend } = findCalendar(use, spec) ?? {}
-  const derived = [hour, weekday, weekend]
-  const problem =
-    findInputKindProblem(use, found, sensor) ??
-    findClassProblem(use, found) ??
-    findMissingColumns(
-      model,
-      mergeInputs(found.inputs).columns?.filter(({ name }) => !derived.includes(name)) ?? [],
-      sensor,
-    )
+  const problem = findMismatch(use, toModelFacts(found), spec)
   return problem === undefined ? undefined : falseVerdict('ModelMismatch', `${user}: ${problem}`)
-}
-
-function findMissingColumns(
-  model: string,
-  columns: readonly { name: string }[],
-  sensor: Sensor | undefined,
-): string | undefined {
-  const known = new Set(sensor?.properties?.map(({ name }) => name))
-  const missing = columns.map(({ name }) => name).filter((column) => !known.has(column))
-  if (missing.length === 0) return undefined
-  return `EdgeModel ${model} needs ${formatList(missing)}, which sensor ${sensor?.name ?? ''} does not provide`
 }
 
 /** Ignores nodes that are not Ready, because pods are not expected to run there. */
@@ -157,6 +128,6 @@ export function checkConfig(
   { models, settings }: CollectionView,
 ): ConditionState | undefined {
   if (nodes.length === 0) return { status: 'False', ...profileProblem('NoNodesMatched') }
-  const error = findConfigError(profile, buildCollectorConfig(profile, models, settings.agentProtection))
+  const error = findConfigError(profile, buildNodeConfig(profile, models, settings.agentProtection))
   return error === undefined ? undefined : falseVerdict('CollectorsFailing', error)
 }

@@ -1,15 +1,17 @@
 // Checks that the collector's schema parses the configuration that the operator writes.
 import { describe, expect, it } from 'vitest'
 import { CollectionConfiguration } from '#edge-agent/collector/configuration.ts'
-import { findConfigError, buildCollectorConfig } from './collector-config.ts'
+import { findConfigError } from '#collection/collector-config.ts'
+import { toModelFacts } from '#collection/describe-model.ts'
+import { buildNodeConfig } from './agent-access.ts'
 import { profileWithSensor } from '#crds/testing/manifests.ts'
-import { findClassProblem } from './model-outputs.ts'
+import { findClassProblem } from '#collection/model-fit.ts'
 import { aSensorProfile, aModelSpec } from './testing/builders.ts'
 
 const models = new Map([['traffic', aModelSpec('speed', 'service')]])
 
 const parseConfig = (spec: Record<string, unknown> = {}, known = models): CollectionConfiguration =>
-  CollectionConfiguration.parse(JSON.parse(buildCollectorConfig(aSensorProfile(spec), known)))
+  CollectionConfiguration.parse(JSON.parse(buildNodeConfig(aSensorProfile(spec), known)))
 
 describe('collector configuration', () => {
   it("includes each sensor's address, properties and retention", () => {
@@ -81,7 +83,7 @@ it.each([
   const profile = aSensorProfile({
     sensors: [{ name: 'segments', mqtt, properties: names.map((name) => ({ name })) }],
   })
-  expect(findConfigError(profile, buildCollectorConfig(profile, models))).toEqual(trouble)
+  expect(findConfigError(profile, buildNodeConfig(profile, models))).toEqual(trouble)
 })
 
 describe('an actuator that switches on classes', () => {
@@ -112,8 +114,8 @@ describe('an actuator that switches on classes', () => {
   ])('makes no predictions if $says', ({ output, says }) => {
     const model = withOutput(output)
     expect(parseConfig(spec, new Map([['traffic', model]])).actuators[0]?.input).toBeUndefined()
-    expect(aSensorProfile(spec).spec.actuators?.map((each) => findClassProblem(each, model))).toEqual([
-      expect.stringContaining(says),
-    ])
+    expect(
+      aSensorProfile(spec).spec.actuators?.map((each) => findClassProblem(each, toModelFacts(model))),
+    ).toEqual([expect.stringContaining(says)])
   })
 })

@@ -1,4 +1,6 @@
 // Decides a DeviceProfile's status and which collector DaemonSet it needs. Pure.
+import { findConfigError, needsCollectors, serializeLearned } from '#collection/collector-config.ts'
+import { describeModels } from '#collection/describe-model.ts'
 import type { DeviceProfileStatus } from '#crds/device-profile/device-profile.ts'
 import { listReports } from '#crds/device-profile/twins.ts'
 import { profileWarnings } from '#crds/device-profile/warnings.ts'
@@ -12,14 +14,8 @@ import type { Applied } from '#operator/kube/types.ts'
 import { selectNodes } from '../runtime/nodes.ts'
 import { isReady } from '../runtime/types.ts'
 import type { DeviceProfile, NodeView } from '../runtime/types.ts'
-import { callsAgent } from './agent-access.ts'
+import { buildNodeConfig, callsAgent } from './agent-access.ts'
 import { evaluateCollecting } from './collecting-condition.ts'
-import {
-  findConfigError,
-  buildCollectorConfig,
-  needsCollectors,
-  serializeLearned,
-} from './collector-config.ts'
 import { buildCollectorStatus, buildOfflineStatus } from './collector-status.ts'
 import { planDaemonSet } from './daemon-set.ts'
 import type { CollectionView, Observation } from './observe.ts'
@@ -133,10 +129,10 @@ function planActions(observed: Observation): Action[] {
     return [{ kind: 'delete', name, uid }]
   }
   if (!desired) return []
-  const config = buildCollectorConfig(profile, desired.models, desired.settings.agentProtection)
+  const config = buildNodeConfig(profile, desired.models, desired.settings.agentProtection)
   // Leave the running collectors alone if the new configuration is invalid.
   if (findConfigError(profile, config) !== undefined) return []
-  const settings = { ...desired.settings, learned: serializeLearned(profile, desired.models) }
+  const settings = { ...desired.settings, learned: serializeLearned(profile, describeModels(desired.models)) }
   return [{ kind: 'apply', desired: planDaemonSet(existing, profile, config, settings) }]
 }
 

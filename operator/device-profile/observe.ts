@@ -1,5 +1,8 @@
 // Gathers the input for a DeviceProfile decision: objects from the caches, and collector reports from the hub.
+import { needsCollectors } from '#collection/collector-config.ts'
+import type { DeclaredModel } from '#collection/describe-model.ts'
 import { listModelNames } from '#crds/device-profile/device-profile.ts'
+import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { isWeightsOnly } from '#federation/artifact/model-format.ts'
 import type { CollectionState } from '#federation/wire/generated/tributary.ts'
 import { tryHubCall } from '../hub-client/hub-result.ts'
@@ -10,7 +13,6 @@ import type { ObjectRef } from '#operator/kube/types.ts'
 import type { DeviceProfile, NodeView, PodView } from '../runtime/types.ts'
 import type { Caches } from '../runtime/caches.ts'
 import { toNodeViews, toObserved, toPodView } from '../runtime/views.ts'
-import { type Models, needsCollectors } from './collector-config.ts'
 import { isCollectorOf } from './collector-pods.ts'
 import { getDaemonSetName } from './daemon-set.ts'
 import type { CollectorPodSettings } from './daemon-set.ts'
@@ -33,6 +35,9 @@ export interface Observation {
   protectedDatasets?: readonly string[]
   isNamespaceTerminating?: boolean | undefined
 }
+
+/** The EdgeModels that the profile names. */
+export type Models = ReadonlyMap<string, DeclaredModel & Pick<EdgeModelSpec, 'serving'>>
 
 export interface CollectionView {
   settings: CollectorPodSettings

@@ -16,10 +16,9 @@ import {
   formatList,
   MAX_LISTED,
 } from './collecting-condition.ts'
-import type { Models } from './collector-config.ts'
 import { toleratesNode } from './collector-pods.ts'
 import { getDaemonSetName } from './daemon-set.ts'
-import type { CollectionView } from './observe.ts'
+import type { CollectionView, Models } from './observe.ts'
 
 /** What a collector's predictor, or the hub, can report. */
 const REPORTED_REASONS = [

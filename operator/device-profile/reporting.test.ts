@@ -4,7 +4,8 @@ import { TwinsState } from '#federation/wire/generated/tributary.ts'
 import { aNode, T0 } from '#operator/testing/builders.ts'
 import { buildNodeDataset } from '../federated-round/training-pod/dataset-config.ts'
 import type { NodeView } from '../runtime/types.ts'
-import { buildCollectorConfig, type Models } from './collector-config.ts'
+import { buildNodeConfig } from './agent-access.ts'
+import type { Models } from './observe.ts'
 import { decide } from './decide.ts'
 import type { CollectionView } from './observe.ts'
 import { aCollection, aModelSpec, aSensorProfile, settings } from './testing/builders.ts'
@@ -110,7 +111,7 @@ it("gives a report the agent's token, its data set's state actuators and a tenth
     { ...common, name: 'events' },
     { ...common, name: 'limit', setPoint: {}, failSafe: { afterSeconds: 9, payload: '0' } },
   ]
-  const text = buildCollectorConfig(
+  const text = buildNodeConfig(
     aSensorProfile({ datasets, actuators, link: { bandwidth: '20k' } }),
     withModel(),
   )
@@ -133,7 +134,7 @@ it("gives a report the agent's token, its data set's state actuators and a tenth
 })
 
 it("changes neither other profiles' collectors nor training pods", () => {
-  expect(buildCollectorConfig(aSensorProfile(), withModel())).not.toContain('report')
+  expect(buildNodeConfig(aSensorProfile(), withModel())).not.toContain('report')
   const dataset = { name: 'traffic', hostPath: '/readings/segments.sqlite' }
   expect(buildNodeDataset({ ...dataset, report: { model: 'traffic' } }, {})).toEqual(
     buildNodeDataset(dataset, {}),

@@ -7,7 +7,7 @@ import { RUN_FILE } from '#local/folder/manifests.ts'
 import type { Program } from '#local/folder/programs.ts'
 import { isTestDevice } from '#local/folder/test-set.ts'
 import { formatCommand } from '#local/folder/trainers.ts'
-import { findSensor } from '#operator/device-profile/collector-config.ts'
+import { findSensor } from '#collection/model-fit.ts'
 import { matchesSelector } from '#operator/runtime/selector.ts'
 import type { LiveFlags } from './options.ts'
 

@@ -22,7 +22,7 @@ import { startEdgeProcess } from '#edge-agent/testing/edge-process.ts'
 import { SIGNING } from '#edge-agent/testing/published-models.ts'
 import { ScriptedDistribution } from '#edge-agent/testing/scripted-distribution.ts'
 import { findStablePort } from '#federation/wire/testing/stable-port.ts'
-import { buildCollectorConfig } from '#operator/device-profile/collector-config.ts'
+import { buildNodeConfig } from '#operator/device-profile/agent-access.ts'
 import { aSensorProfile } from '#operator/device-profile/testing/builders.ts'
 import { applyDataSettings } from '#training/data/data.ts'
 import { modelBytes, node, x } from '#training/testdata/models.ts'
@@ -155,6 +155,6 @@ async function readProfile(
     if (mqtt) mqtt.address = `mqtt://127.0.0.1:${brokerPort}`
   for (const actuator of spec.actuators ?? []) actuator.model = 'traffic'
   const profile = { ...aSensorProfile(), namespace: 'city', spec }
-  const config = buildCollectorConfig(profile, new Map([['traffic', { inputs: [input] }]]))
+  const config = buildNodeConfig(profile, new Map([['traffic', { inputs: [input] }]]))
   return JSON.parse(config) as Pick<CollectorSettings, 'sensors' | 'actuators'>
 }

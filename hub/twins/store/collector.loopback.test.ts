@@ -23,7 +23,7 @@ import { HUB_SERVER_NAME } from '#federation/wire/protocol.ts'
 import { type TestCertificate, testCertificate } from '#federation/wire/testing/certificate.ts'
 import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { minimalModel } from '#crds/testing/manifests.ts'
-import { buildCollectorConfig } from '#operator/device-profile/collector-config.ts'
+import { buildNodeConfig } from '#operator/device-profile/agent-access.ts'
 import { decide } from '#operator/device-profile/decide.ts'
 import { aCollection, aSensorProfile } from '#operator/device-profile/testing/builders.ts'
 import { aNode, T0 } from '#operator/testing/builders.ts'
@@ -108,7 +108,7 @@ async function reconcile(profile = buildProfile()): Promise<string | undefined> 
 async function runCollector(): Promise<void> {
   const readToken = () => Promise.resolve(podToken('edge-a', 'gateway-collector-x7k2p'))
   const hub = { host: '127.0.0.1', port: tap.port, authority: certificate.authority, readToken }
-  const settings = JSON.parse(buildCollectorConfig(buildProfile(), models)) as { sensors: object[] }
+  const settings = JSON.parse(buildNodeConfig(buildProfile(), models)) as { sensors: object[] }
   collector = await startCollector(folder, {
     hub,
     ...settings,

@@ -1,28 +1,31 @@
-// Builds the configuration of sensors, actuators and reports that collectors read from TRIBUTARY_COLLECTION.
-import type { Actuator } from '#crds/device-profile/actuators.ts'
-import { findClassProblem, findInputKindProblem, getOutputKind } from './model-outputs.ts'
-import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+// Builds the configuration of sensors, actuators and reports that a collector runs, on a node or at a site. Pure.
 import { parseQuantity } from '#crds/common/quantity.ts'
+import type { Actuator } from '#crds/device-profile/actuators.ts'
+import type { Dataset } from '#crds/device-profile/dataset.ts'
+import { type DeviceProfileSpec, listModelNames } from '#crds/device-profile/device-profile.ts'
 import { type Sensor, isCamera } from '#crds/device-profile/sensors.ts'
 import { getTwinsRate, listReports } from '#crds/device-profile/twins.ts'
-import { mergeInputs } from '#training/data/inputs.ts'
-import type { DeviceProfile } from '../runtime/types.ts'
-import { AGENT_ACCESS_SECRET, callsAgent } from './agent-access.ts'
-import type { AgentProtection } from './agent-access.ts'
-import { listLearned } from '#training/data/placeholders.ts'
-import type { Dataset } from '#crds/device-profile/dataset.ts'
-import { resolveCalendar } from '#crds/device-profile/readings.ts'
+import type { ModelFacts } from '#federation/sites/model-facts.ts'
 import { isTimeZone } from '#util/time-zone.ts'
-import { needsSurvey } from '#crds/edge-model/inputs.ts'
+import type { Models } from './describe-model.ts'
+import {
+  type ModelUse,
+  findCalendar,
+  findClassProblem,
+  findInputKindProblem,
+  findSensor,
+} from './model-fit.ts'
 
-/** EdgeModels in the profile's namespace, by name. */
-export type Models = ReadonlyMap<
-  string,
-  Pick<EdgeModelSpec, 'inputs' | 'outputs' | 'serving'> & { isWeightsOnly?: boolean }
->
+interface DeviceProfile {
+  readonly namespace: string
+  readonly spec: DeviceProfileSpec
+}
 
-/** An actuator or a report. */
-export type ModelUse = Pick<Actuator, 'model' | 'dataset' | 'switchOn' | 'switchOff'>
+/** How the collector reaches an agent that requires TLS or tokens. `secret` has the certificates and the tokens. */
+export interface AgentAccess {
+  readonly secret: string
+  readonly tls: boolean
+}
 
 /** Linux fails to start a process if a single environment variable exceeds 128 KiB. */
 const MAX_CONFIG_BYTES = 130_000
@@ -39,7 +42,7 @@ export function findConfigError({ spec }: DeviceProfile, text: string): string |
 }
 
 /** The collector could not derive the columns. */
-function findUnknownZone({ name, sensor }: Dataset, spec: DeviceProfile['spec']): string | undefined {
+function findUnknownZone({ name, sensor }: Dataset, spec: DeviceProfileSpec): string | undefined {
   const calendar = sensor === undefined ? undefined : findCalendar({ dataset: name }, spec)
   if (!calendar || isTimeZone(calendar.timeZone)) return undefined
   return `data set ${name}: the time zone ${calendar.timeZone} of its calendar is unknown: use an IANA name, such as Europe/Berlin`
@@ -62,14 +65,13 @@ function findColumnConflict({ name, properties = [] }: Sensor): string | undefin
 export function buildCollectorConfig(
   { namespace, spec }: DeviceProfile,
   models: Models,
-  protection?: AgentProtection,
+  access?: AgentAccess,
 ): string {
   const { sensors = [], actuators = [] } = spec
   const actuatorConfigs = actuators.map((actuator) =>
     toActuatorConfig(actuator, toContext(actuator, { namespace, spec }, models)),
   )
-  const access = protection && { secret: AGENT_ACCESS_SECRET, tls: protection.tlsFolder !== undefined }
-  const agent = callsAgent({ spec }) ? access : undefined
+  const agent = listModelNames(spec).length > 0 ? access : undefined
   const offers = spec.microcontrollers && {
     ...spec.microcontrollers,
     models: spec.microcontrollers.models.map(({ name, mqtt }) => ({
@@ -89,29 +91,19 @@ export function buildCollectorConfig(
 }
 
 /** Lists what a survey must have learned before each actuator's model may command. Undefined if none needs a survey. */
-export function serializeLearned({ namespace, spec }: DeviceProfile, models: Models): string | undefined {
-  const entries = [...new Set(spec.actuators?.map(({ model }) => model))].flatMap((name) => {
-    const { inputs = [], outputs = [] } = models.get(name) ?? {}
-    const columns = inputs
-      .flatMap((input) => input.columns ?? [])
-      .filter(needsSurvey)
-      .map(
-        (column) =>
-          ({ name: column.name, part: column.scale?.type === 'Standard' ? 'scale' : 'mean' }) as const,
-      )
-    const learned = listLearned(
-      columns,
-      outputs.some(({ scale }) => needsSurvey({ scale })),
-    )
-    return learned.length > 0 ? [[`${namespace}.${name}`, learned]] : []
-  })
+export function serializeLearned(profile: DeviceProfile, models: Models): string | undefined {
+  const entries = listLearnedByModel(profile, models)
   return entries.length > 0 ? JSON.stringify(entries) : undefined
 }
 
-function toReportingConfig(
-  { namespace, spec }: Pick<DeviceProfile, 'namespace' | 'spec'>,
-  models: Models,
-): object | undefined {
+export function listLearnedByModel({ namespace, spec }: DeviceProfile, models: Models): [string, string[]][] {
+  return [...new Set(spec.actuators?.map(({ model }) => model))].flatMap((name) => {
+    const { learned = [] } = models.get(name) ?? {}
+    return learned.length > 0 ? [[`${namespace}.${name}`, learned]] : []
+  })
+}
+
+function toReportingConfig({ namespace, spec }: DeviceProfile, models: Models): object | undefined {
   const reports = listReports(spec).map((report) => ({
     dataset: report.dataset,
     ...toModelConfig(report, toContext(report, { namespace, spec }, models)),
@@ -127,15 +119,6 @@ function toReportingConfig(
 
 export const needsCollectors = ({ spec }: Pick<DeviceProfile, 'spec'>): boolean =>
   !!spec.sensors?.length || !!spec.microcontrollers
-
-/** Finds the sensor whose readings are the model's input. */
-export function findSensor(
-  { dataset }: Pick<ModelUse, 'dataset'>,
-  { sensors, datasets }: Pick<DeviceProfile['spec'], 'sensors' | 'datasets'>,
-): Sensor | undefined {
-  const { sensor } = datasets.find(({ name }) => name === dataset) ?? {}
-  return sensors?.find(({ name }) => name === sensor)
-}
 
 function toSensorConfig(sensor: Sensor): object {
   const { mqtt, opcua, camera, maximumSize, ...others } = sensor
@@ -154,15 +137,11 @@ function toSensorConfig(sensor: Sensor): object {
 interface ModelContext {
   readonly namespace: string
   readonly sensor: Sensor | undefined
-  readonly model: Pick<EdgeModelSpec, 'inputs' | 'outputs'> | undefined
+  readonly model: ModelFacts | undefined
   readonly calendar: Dataset['calendar']
 }
 
-function toContext(
-  use: ModelUse,
-  { namespace, spec }: Pick<DeviceProfile, 'namespace' | 'spec'>,
-  models: Models,
-): ModelContext {
+function toContext(use: ModelUse, { namespace, spec }: DeviceProfile, models: Models): ModelContext {
   return {
     namespace,
     sensor: findSensor(use, spec),
@@ -171,25 +150,17 @@ function toContext(
   }
 }
 
-export function findCalendar(
-  use: Pick<ModelUse, 'dataset'>,
-  spec: DeviceProfile['spec'],
-): ReturnType<typeof resolveCalendar> | undefined {
-  const { calendar } = spec.datasets.find(({ name }) => name === use.dataset) ?? {}
-  return calendar && resolveCalendar(calendar, findSensor(use, spec))
-}
-
 function toModelConfig(use: ModelUse, { namespace, sensor, model, calendar }: ModelContext): object {
   // Without an input, there are no predictions, and an actuator's fail-safe triggers.
-  const problem = findClassProblem(use, model) ?? findInputKindProblem(use, model, sensor)
-  const isUsable = model?.inputs !== undefined && problem === undefined
+  const isUsable =
+    model !== undefined &&
+    model.takes.length > 0 &&
+    (findClassProblem(use, model) ?? findInputKindProblem(use, model, sensor)) === undefined
   return {
     model: `${namespace}.${use.model}`,
     sensor: sensor?.name,
-    input: isUsable
-      ? { ...toInputConfig(mergeInputs(model.inputs), sensor?.stepSeconds), calendar }
-      : undefined,
-    output: getOutputKind(model),
+    input: isUsable ? { ...toInputConfig(model, sensor?.stepSeconds), calendar } : undefined,
+    output: model?.output,
   }
 }
 
@@ -209,12 +180,9 @@ function toActuatorConfig(actuator: Actuator, context: ModelContext): object {
 }
 
 /** Must match how training pods build sample windows. The agent gives each model input its columns and rows. */
-function toInputConfig(
-  { columns = [], window }: NonNullable<EdgeModelSpec['inputs']>[number],
-  stepSeconds: number | undefined,
-): object {
+function toInputConfig({ columns, window }: ModelFacts, stepSeconds: number | undefined): object {
   return {
-    columns: columns.map(({ name }) => name),
+    columns,
     ...(window && { rows: window.rows, maximumGapSeconds: window.maximumGapSeconds ?? stepSeconds }),
   }
 }

@@ -1,0 +1,20 @@
+// What a collector must know about an EdgeModel to build its samples and to read its predictions.
+import * as z from 'zod'
+
+const name = z.string().min(1).max(256)
+
+export const ModelFacts = z.object({
+  /** The kinds of its inputs, such as columns or images. It is empty if the EdgeModel declares no inputs. */
+  takes: z.array(name).max(16),
+  columns: z.array(name).max(4096),
+  window: z
+    .object({ rows: z.int().min(1).max(10_000), maximumGapSeconds: z.number().gt(0).optional() })
+    .optional(),
+  classes: z.array(name).max(65_536),
+  /** Set if the output has neither one number nor a score for each class. */
+  output: z.enum(['Anomaly', 'Forecast']).optional(),
+  /** What a survey must have learned before the model may command. See `listLearned`. */
+  learned: z.array(z.string()),
+  isWeightsOnly: z.boolean().optional(),
+})
+export type ModelFacts = z.infer<typeof ModelFacts>
