@@ -5,6 +5,7 @@ import { formatHubAddress } from '#federation/wire/endpoint.ts'
 
 import { parseCollectorConfig } from '../collector/configuration.ts'
 import { stopIfOrphaned, waitWhileOrphaned } from '../collector/orphaned.ts'
+import { type ReportSource, runReporter } from '../collector/reporter.ts'
 import { runCollector } from '../collector/start.ts'
 import type { CollectFlags } from '../commands.ts'
 import { CollectSettings, readSettings } from '../environment.ts'
@@ -37,5 +38,9 @@ export async function collect(flags: CollectFlags, context: Context): Promise<ne
   }
   await waitWhileOrphaned(options)
   await mkdir(readingsFolder, { recursive: true })
-  return await withExclusiveDir(readingsFolder, { log, signal, now }, async () => await runCollector(options))
+  // It rejects only when the signal aborts.
+  const startReporting = (source: ReportSource): void =>
+    void runReporter({ ...options, ...source }).catch(() => {})
+  const run = async (): Promise<never> => await runCollector({ ...options, startReporting })
+  return await withExclusiveDir(readingsFolder, { log, signal, now }, run)
 }

@@ -13,10 +13,13 @@ import { keepStreamOpen } from '#federation/wire/stream.ts'
 
 import type { TwinSender } from './twins/sender.ts'
 
-export interface ReporterOptions {
-  readonly hub: HubEndpoint
+export interface ReportSource {
   readonly report: () => CollectorReport
   readonly twins?: TwinSender | undefined
+}
+
+export interface ReporterOptions extends ReportSource {
+  readonly hub: HubEndpoint
   readonly log: Logger
   /** Uniform in [0, 1). */
   readonly random: () => number

@@ -1,8 +1,6 @@
 // Runs the collector of one DeviceProfile on one node: stores sensor readings, drives actuators from model predictions
-// and reports to the hub. It keeps running when sources or the hub are unreachable.
+// and reports its state. It keeps running when sources or the receiver of its reports are unreachable.
 import { join } from 'node:path'
-
-import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 
 import type { RunningOffers } from '../offers/offers.ts'
 import { Actuators } from './actuators/actuators.ts'
@@ -15,7 +13,7 @@ import type { CollectionConfiguration, Sensor } from './configuration.ts'
 import { AgentClient } from './predictions/agent-client.ts'
 import { AgentConnection, type AgentProtection } from './predictions/agent-connection.ts'
 import { Predictors } from './predictions/predictors.ts'
-import { runReporter } from './reporter.ts'
+import type { ReportSource } from './reporter.ts'
 import type { Row } from './row.ts'
 import { watchCamera } from './sources/camera/camera.ts'
 import { MqttConnections, type Subscriber } from './sources/mqtt/mqtt.ts'
@@ -33,7 +31,8 @@ export interface CollectOptions extends ConnectionsOptions {
   /** UID of the DeviceProfile. */
   readonly profile: string
   readonly readingsFolder: string
-  readonly hub: HubEndpoint
+  /** Starts to send the collector's reports, until the signal aborts. */
+  readonly startReporting: (source: ReportSource) => void
   /** Address of the node's agent, such as http://192.0.2.7:8000 */
   readonly agent: string
   /** Worker entry module that dispatches to EDGE_ROLES. */
@@ -107,8 +106,7 @@ export async function runCollector(options: CollectOptions): Promise<never> {
     sensors: collector.report(now(), sources),
     actuators: actuators.report(),
   })
-  // Rejects only when the signal aborts.
-  runReporter({ ...options, report, twins: reports?.sender }).catch(() => {})
+  options.startReporting({ report, twins: reports?.sender })
   try {
     await commits.run(signal)
     throw signal.reason
