@@ -33,7 +33,7 @@ export interface CollectOptions extends ConnectionsOptions {
   readonly readingsFolder: string
   /** Starts to send the collector's reports, until the signal aborts. */
   readonly startReporting: (source: ReportSource) => void
-  /** Address of the node's agent, such as http://192.0.2.7:8000 */
+  /** Address of the node's agent, such as http://192.0.2.7:8000, or unix:PATH at a site. */
   readonly agent: string
   /** Worker entry module that dispatches to EDGE_ROLES. */
   readonly threadEntry: URL

@@ -21,6 +21,7 @@ import {
 import { keepStreamOpen } from '#federation/wire/stream.ts'
 
 import type { InstallTarget } from '../model-server/install/install-version.ts'
+import type { VersionGuard } from '../model-server/install/version-guard.ts'
 import { isObjectName } from '../model-server/store/store.ts'
 import { CountThrottle } from './count-throttle.ts'
 import type { PowerMonitor } from './power-monitor.ts'
@@ -51,6 +52,7 @@ export interface HubFollowerOptions {
   /** If absent, this node cannot upload versions for hub recovery. */
   readonly uploads?: Pick<VersionUploads, 'listEnvelopes' | 'onStreamOpened' | 'handle'>
   readonly power?: Pick<PowerMonitor, 'get'>
+  readonly guard?: Pick<VersionGuard, 'changed'> | undefined
   readonly softwareVersion: string
   readonly log: Logger
   /** Uniform in [0, 1). */
@@ -223,9 +225,10 @@ export class HubFollower {
 
   /** Resolves when the signal is aborted. */
   async #syncLoop(target: SyncTarget, signal: AbortSignal): Promise<void> {
-    const { node, log } = this.#options
+    const { node, guard, log } = this.#options
     const { backoff } = target
     while (!signal.aborted) {
+      const changed = guard?.changed
       target.isBeingInstalled = true
       const complete = await node
         .install(() => withCurrentWindows(target), signal)
@@ -236,7 +239,8 @@ export class HubFollower {
       target.isBeingInstalled = false
       this.#report()
       if (complete) backoff.reset()
-      await sleep(complete ? RESYNC_INTERVAL_MS : backoff.next(), signal).catch(() => {})
+      const wake = changed ? AbortSignal.any([signal, changed]) : signal
+      await sleep(complete ? RESYNC_INTERVAL_MS : backoff.next(), wake).catch(() => {})
     }
   }
 }

@@ -44,6 +44,8 @@ import {
 import { type CompletedInference, ShadowRunner } from './monitoring/shadow-runner.ts'
 import type { ServerContext } from './install/shadow-models.ts'
 import { ShadowTrials } from './install/shadow-trials.ts'
+import type { VersionGuard } from './install/version-guard.ts'
+import { listenForCollector } from './http/collector-socket.ts'
 
 export interface ServerOptions {
   readonly keys: TrustedKeys
@@ -69,6 +71,7 @@ export interface ServerOptions {
   readonly drainMs?: number
   /** Models whose .tflite form the port provides: `<namespace>/<name>` or `<namespace>/*`. */
   readonly tfliteDownloads?: readonly string[] | undefined
+  readonly guard?: VersionGuard | undefined
   readonly onListening?: (port: number) => void
   /** Module that imports worker.ts. */
   readonly threadEntry: URL
@@ -235,6 +238,7 @@ function createContext(
   const memoryBytes = memoryLimit()
   const store = new ModelStore(join(stateFolder, 'models'), log)
   const catalog = new Catalog(drift, keys)
+  options.guard?.watch(catalog)
   const circumstances = `${memoryBytes} ${softwareVersion} ${pod}`
   const onLoaded = (reason: string | undefined): void =>
     reason === undefined
@@ -266,6 +270,7 @@ function createContext(
     silence: new HubSilence(),
     shadow: new ShadowRunner({ counts: catalog.counts, budget, decoder, log }),
     keys,
+    guard: options.guard,
     downloadFolder: getDownloadDir(stateFolder),
     loader,
     personal: new PersonalModels({
@@ -301,9 +306,11 @@ async function createApiPort(options: ServerOptions, context: ProcessContext) {
     budget,
     decoder,
     tokens,
+    maximumBodyBytes: MAX_BODY_BYTES,
     tfliteDownloads: { allowed: options.tfliteDownloads ?? [], files: new TfliteFiles(context) },
   }
-  app.route('/', createInferenceApi({ ...inference, maximumBodyBytes: MAX_BODY_BYTES }))
+  app.route('/', createInferenceApi(inference))
+  if (options.guard) await listenForCollector(options.guard, inference, options.signal)
   const onEvicted = () => metrics.countRejection('TooManyConnections')
   const port = await createPort(app, { ...options, maximumConnections: budget.maximumConnections, onEvicted })
   const reloadSecrets = async () => {

@@ -170,6 +170,11 @@ export class AgentClient {
     const text = await readStreamBounded(response, MAX_RESPONSE_BYTES)
     if (response.statusCode === 200) return JSON.parse(text.toString()) as unknown
     if (response.statusCode === 404) throw this.#unreachable(`has not loaded ${request.model}`)
+    if (response.statusCode === 403)
+      throw new PredictionError(
+        'ModelMismatch',
+        `the served version of ${request.model} may not command devices`,
+      )
     if (!REJECTIONS.has(response.statusCode))
       throw this.#unreachable(`responded with status ${response.statusCode}`)
     const { reason, message } = explainRejection(request)

@@ -39,13 +39,15 @@ export class AgentConnection {
   readonly address: string
   readonly #protection: AgentProtection | undefined
   readonly #caller: string
+  readonly #socketPath: string | undefined
   #files = { readMs: -Infinity, content: Promise.resolve(NO_FILES) }
   #pool = { trusted: '', sockets: new Sockets({ keepAlive: true }) }
   /** The current token, used until the agent rejects it or it is removed from the file. */
   #token: string | undefined
 
-  /** @param address such as http://192.0.2.7:8000 */
+  /** @param address such as http://192.0.2.7:8000, or unix:PATH */
   constructor(address: string, protection?: AgentProtection) {
+    this.#socketPath = /^unix:(.+)/s.exec(address)?.[1]
     this.address = protection?.tls ? address.replace(/^http:/, 'https:') : address
     this.#protection = protection
     this.#caller = protection?.caller ?? 'the collector'
@@ -59,7 +61,9 @@ export class AgentConnection {
   ): Promise<IncomingMessage> {
     const files = await this.#read()
     const token = (this.#token = files.tokens.find((each) => each === this.#token) ?? files.tokens[0])
-    const outgoing = request(`${this.address}${path}`, {
+    const socketPath = this.#socketPath
+    const outgoing = request(`${socketPath ? 'http://localhost' : this.address}${path}`, {
+      ...(socketPath && { socketPath }),
       method: body === undefined ? 'GET' : 'POST',
       headers: {
         ...(token !== undefined && { authorization: `Bearer ${token}` }),

@@ -44,6 +44,8 @@ export interface OpenInferenceOptions {
   readonly tokens?: BearerTokens | undefined
   /** If absent, no model file can be downloaded. */
   readonly tfliteDownloads?: TfliteDownloads
+  /** If it returns false, the request gets status 403. */
+  readonly admits?: (path: string, serving: ActiveModel) => boolean
   /** Called for each successful inference, before the response is sent. */
   readonly onInference?: (completed: CompletedInference) => void
 }
@@ -132,11 +134,14 @@ function authenticate(c: Context, { tokens, metrics }: OpenInferenceOptions): vo
   throw new HttpError(401, message, { 'WWW-Authenticate': `Bearer realm="${scope}"${error}` })
 }
 
-function resolveModel(c: Context, { catalog, started }: OpenInferenceOptions): ActiveModel {
-  const lookup = catalog.find(c.req.param('name') ?? '')
+function resolveModel(c: Context, { catalog, started, admits }: OpenInferenceOptions): ActiveModel {
+  const path = c.req.param('name') ?? ''
+  const lookup = catalog.find(path)
   if (lookup.kind === 'missing' && !started())
     throw new HttpError(503, 'the agent is still loading its models')
   if (lookup.kind !== 'found') throw new HttpError(lookup.kind === 'loading' ? 503 : 404, lookup.message)
+  if (admits?.(path, lookup.serving) === false)
+    throw new HttpError(403, 'this version may not command devices')
   const version = c.req.param('version')
   const loaded = String(lookup.serving.manifest.version)
   if (version !== undefined && version !== loaded) {

@@ -73,7 +73,8 @@ export async function installVersion(
 ): Promise<void> {
   const { catalog, store, crashGuard, trials } = context
   const { manifest, envelope } = await fetchVerifiedManifest(context, model, signal)
-  const last = (await findInstalledManifest(context, model)) ?? (await store.removed.findLast(model))
+  const installed = await findInstalledManifest(context, model)
+  const last = installed ?? (await store.removed.findLast(model))
   catalog.updateDetails(model, { floorUnixMs: last ? Date.parse(last.created) : 0 })
   if (!model.mayDowngrade) assertNoDowngrade(last, manifest)
   await applyRolloutRules(context, manifest, model.rules)
@@ -84,16 +85,27 @@ export async function installVersion(
   const isRollback = serving !== undefined && isEarlierVersion(serving.manifest, manifest)
   const name = versionName(manifest)
   const isTried = isRollback || !needsTrial(model, [manifest, serving?.manifest]) || trials.isOver(manifest)
-  if (
-    serving &&
-    !canActivate({ name, isGoingBack: isRollback, isTried, rules: model.rules, localOverride })
-  ) {
+  const candidate = { name, isGoingBack: isRollback, isTried, rules: model.rules, localOverride }
+  if (mustWait(context, { manifest, installed }, candidate)) {
     if (downloadedPath !== undefined) await store.stage(manifest, envelope, downloadedPath)
     else if (!isRollback) await store.restage(manifest, envelope)
     catalog.clearFailure(model, manifest.version)
     return
   }
   await activate(context, { manifest, envelope, downloadedPath }, signal)
+}
+
+function mustWait(
+  { catalog, guard }: LoadingContext,
+  { manifest, installed }: { manifest: ModelVersionManifest; installed: ModelVersionManifest | undefined },
+  candidate: Parameters<typeof canActivate>[0],
+): boolean {
+  // For a guard, the active version counts even if its key was retired. The center could otherwise end the hold so.
+  const current = catalog.serving(manifest)?.manifest ?? installed
+  const isHeld = current !== undefined && guard?.holds(current, manifest) === true
+  const { heldSinceUnixMs = isHeld ? Date.parse(manifest.created) : 0 } = candidate.localOverride
+  catalog.updateDetails(manifest, { heldSinceUnixMs })
+  return isHeld || (catalog.trusted(manifest) !== undefined && !canActivate(candidate))
 }
 
 /** A shadow trial compares predictions, so both versions must have a graph. */

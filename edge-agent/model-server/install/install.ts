@@ -42,8 +42,13 @@ export async function installModels(
 }
 
 async function remove(context: InstallerContext, model: ModelName): Promise<void> {
-  const { catalog, store, log } = context
+  const { catalog, store, guard, log } = context
   const last = await findInstalledManifest(context, model)
+  const installed = catalog.serving(model)?.manifest ?? last
+  if (installed && guard?.keeps(installed)) {
+    catalog.clearFailure(model)
+    return
+  }
   if (last) await store.removed.add(last)
   await catalog.remove(model)?.thread.retire()
   await context.personal?.store.remove(model)
@@ -61,9 +66,12 @@ async function ensureInstalled(
   try {
     signal.throwIfAborted()
     const localOverride = await readOverride(store, model)
-    catalog.updateDetails(model, { heldSinceUnixMs: localOverride.heldSinceUnixMs ?? 0 })
     const serving = catalog.trusted(model)
-    if (serving?.thread.alive && isSame(serving, model)) {
+    const isActive = serving?.thread.alive === true && isSame(serving, model)
+    // A guard's hold is known only once the manifest has been read, and must not flicker in the report until then.
+    if (isActive || !context.guard)
+      catalog.updateDetails(model, { heldSinceUnixMs: localOverride.heldSinceUnixMs ?? 0 })
+    if (isActive) {
       await applyRolloutRules(context, serving.manifest, model.rules)
       await store.discardStaged(model)
       catalog.clearFailure(model)

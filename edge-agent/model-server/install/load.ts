@@ -16,6 +16,7 @@ import { NO_RUNTIME } from '../runtime/no-runtime.ts'
 import { ModelRejectedError, type RejectionReason } from '../store/rejections.ts'
 import { readThreads } from '../store/serving-settings.ts'
 import type { ShadowTrials } from './shadow-trials.ts'
+import type { VersionGuard } from './version-guard.ts'
 import { checkWeights, type TrustedKeys, type VerifiedModel } from '../store/verify.ts'
 
 export interface LoadingContext {
@@ -28,6 +29,7 @@ export interface LoadingContext {
   readonly trials: ShadowTrials
   /** If absent, only global models are served. */
   readonly personal?: PersonalModels | undefined
+  readonly guard?: VersionGuard | undefined
   readonly log: Logger
 }
 

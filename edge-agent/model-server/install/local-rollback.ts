@@ -34,6 +34,7 @@ async function rollBack(
   const { store, catalog, shadow, log } = context
   const state = await readRolloutState(store, canary)
   if (!state.candidate || (await readOverride(store, canary)).heldSinceUnixMs !== undefined) return
+  if (context.guard?.holds(canary)) return
   const { namespace, name, version } = canary
   const previous = await findPrevious(context, canary).catch(() => undefined)
   // Reset the counts, so that a failed rollback is not retried until more requests have failed.

@@ -1,0 +1,24 @@
+// Serves predictions to the machine's own collector, but only from versions that the guard admits. The socket needs no
+// token, and another program on the agent's port cannot answer in its place.
+import { createServer } from 'node:http'
+
+import { getRequestListener } from '@hono/node-server'
+
+import type { VersionGuard } from '../install/version-guard.ts'
+import { listenAt } from '../unix-socket.ts'
+import { type OpenInferenceOptions, createInferenceApi } from './api.ts'
+
+export async function listenForCollector(
+  guard: VersionGuard,
+  options: OpenInferenceOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  const admits: VersionGuard['admits'] = (path, serving) => guard.admits(path, serving)
+  const listener = getRequestListener(createInferenceApi({ ...options, tokens: undefined, admits }).fetch)
+  // The collector keeps its connections, and a request on one that has just timed out would fail.
+  const server = createServer({ keepAliveTimeout: 0 }, (request, response) => {
+    listener(request, response).catch(() => response.destroy())
+  })
+  await listenAt(server, guard.socket, 0o600)
+  signal.addEventListener('abort', () => server.close().closeAllConnections(), { once: true })
+}
