@@ -57,7 +57,7 @@ async function checkAccess(settings: DatasetConfiguration): Promise<Found['acces
     : ((await listTables(settings.path, settings.onlyFiles))?.files ?? [settings]).map(({ path }) => path)
   const { table } = settings.labelsFrom ?? {}
   if (table && !table.collected)
-    paths.push(...((await listTables(table.path))?.files ?? [table]).map(({ path }) => path))
+    paths.push(...((await listTables(table.path, table.onlyFiles))?.files ?? [table]).map(({ path }) => path))
   // A name that is not UTF-8 cannot be opened from its text.
   for (const path of paths) if (!path.includes('\uFFFD')) await access(path, constants.R_OK)
   return paths.length > 0 ? 'Readable' : 'Missing'

@@ -220,7 +220,13 @@ const LABEL_TABLE_FIELDS = {
 
 const Instant = z.iso.datetime({ offset: true })
 
-const LabelTable = OwnFields.pick({ path: true, ...LABEL_TABLE_FIELDS }).extend({
+const LabelTable = OwnFields.pick({
+  path: true,
+  onlyFiles: true,
+  inferableColumns: true,
+  minFilteredRows: true,
+  ...LABEL_TABLE_FIELDS,
+}).extend({
   log: z
     .strictObject({
       completeFrom: Instant.optional(),
@@ -243,6 +249,8 @@ const Fields = OwnFields.extend({
       /** Any other table. Pods of 0.4.0 and older reject this key. */
       table: LabelTable.optional(),
       withinSeconds: z.number().gt(0),
+      /** Set by a site: at least this many rows of the log must label a sample. */
+      minRows: z.int().min(1).optional(),
       /** The label that every row gives. Default: the row's label column. */
       label: z.string().min(1).max(256).optional(),
       /** The label to use if none arrives in time. Default: the sample is unlabeled. */

@@ -8,21 +8,23 @@ import { type DelayedLabelSettings, findLatest } from './windows/delayed-labels.
 type Coverage = NonNullable<DelayedLabelSettings['coverage']>
 
 /** `times` are those of the log's rows. */
-export async function findCoverage(
-  { path, collected, log = {} }: LabelTable,
-  times: Float64Array,
-): Promise<Coverage> {
+export async function findCoverage(table: LabelTable, times: Float64Array): Promise<Coverage> {
+  const { collected, log = {} } = table
   // A collector deletes old rows.
   if (collected) return { fromMs: -findLatest(times.map((time) => -time)), untilMs: findLatest(times) }
   const { completeFrom, completeUntil = 'LastRow', lagSeconds = 0 } = log
   const fromMs = completeFrom === undefined ? -Infinity : Date.parse(completeFrom)
-  return { fromMs, untilMs: (await findEnd(completeUntil, path, times)) - lagSeconds * 1000 }
+  return { fromMs, untilMs: (await findEnd(completeUntil, table, times)) - lagSeconds * 1000 }
 }
 
-async function findEnd(completeUntil: string, path: string, times: Float64Array): Promise<number> {
+async function findEnd(
+  completeUntil: string,
+  { path, onlyFiles }: LabelTable,
+  times: Float64Array,
+): Promise<number> {
   if (completeUntil !== 'LastRow' && completeUntil !== 'FileTime') return Date.parse(completeUntil)
   let writtenMs = -Infinity
-  for (const file of (await listFiles(path))?.files ?? [{ path }])
+  for (const file of (await listFiles(path, onlyFiles))?.files ?? [{ path }])
     writtenMs = Math.max(writtenMs, (await stat(file.path)).mtimeMs)
   if (completeUntil === 'FileTime') return writtenMs
   // A planned or mistyped date proves nothing. If all rows are later, the file has lost its time, as in some archives.

@@ -10,7 +10,7 @@ import { DeclaredMissing } from './table/missing.ts'
 import { prefixNote } from './table/notes.ts'
 import type { Rows } from './table/table.ts'
 import type { Limits, TableSettings } from './table/settings.ts'
-import { describeError, NoRowsError, UnreadableError } from './table/errors.ts'
+import { describeError, MismatchError, NoRowsError, UnreadableError } from './table/errors.ts'
 import { quote } from './table/diagnosis.ts'
 import { DataSource } from './windows/data-source.ts'
 import { DelayedLabels } from './windows/delayed-labels.ts'
@@ -104,6 +104,14 @@ export async function readDelayedLabels(
       known: listNames(true),
     },
   }
+}
+
+/** Call it after the samples were built. The message leaves a site, so it does not have the count. */
+export function checkMinRows({ minRows = 0 }: LabelsFrom, { used }: DelayedLabels): void {
+  if (used.size >= minRows) return
+  throw new MismatchError(
+    `fewer than ${minRows} rows of the table that outputs.later names label a sample, which the site's require.minCount does not allow`,
+  )
 }
 
 /** Skipped lines, such as comments, are no events. */

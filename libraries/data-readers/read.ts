@@ -10,7 +10,13 @@ import { quote } from './table/diagnosis.ts'
 import type { Rows } from './table/table.ts'
 import { listNamedColumns } from './table/match-columns.ts'
 import type { Limits, ModelColumns } from './table/settings.ts'
-import { getLabelsPath, type LabelsFrom, type LogMatches, readDelayedLabels } from './read-delayed-labels.ts'
+import {
+  checkMinRows,
+  getLabelsPath,
+  type LabelsFrom,
+  type LogMatches,
+  readDelayedLabels,
+} from './read-delayed-labels.ts'
 import { getPlaces, MismatchError, describeError } from './table/errors.ts'
 import { withReport } from './table/report.ts'
 import type { ProtectedUnit } from './table/row-keys.ts'
@@ -122,6 +128,12 @@ async function readSamples(
     onRows?.(rows)
     checkPadded(rows, settings)
     const forSamples = { ...settings, groupIds, personIds, mayLackValues }
+    const samples = buildSamples(
+      delayed ? withReport(rows, delayed.report) : rows,
+      forSamples,
+      delayed?.labels,
+    )
+    if (delayed) checkMinRows(labelsFrom, delayed.labels)
     return {
       path,
       classes: countClasses(model),
@@ -131,7 +143,7 @@ async function readSamples(
       ...(model.splitsGroups && { splitsGroups: true }),
       ...(model.protectedUnit && { protectedUnit: model.protectedUnit }),
       ends: { rows: rows.lastRow ?? rows.rows, ...(delayed && { labels: delayed.lastRow }) },
-      ...buildSamples(delayed ? withReport(rows, delayed.report) : rows, forSamples, delayed?.labels),
+      ...samples,
     }
   } catch (error) {
     throw toFailure(error, file, file === labelsFrom?.table?.path)

@@ -47,6 +47,8 @@ export class DelayedLabels {
   readonly #newest: number
   /** The rows that follow a sample in time, whether or not the log covers that sample. Set by `match`. */
   readonly found = new Set<number>()
+  /** Those of them that have given a sample its label. */
+  readonly used = new Set<number>()
   #uncovered = 0
   #firstEnd = Infinity
 
@@ -82,6 +84,7 @@ export class DelayedLabels {
       if (isFound) {
         labels[sample] = values[first] as number
         labelRows[sample] = rows[first] as number
+        this.used.add(rows[first] as number)
         labelTimes[sample] = times[first] as number
       } else if (now > end + withinMs) labels[sample] = otherwise
     }
