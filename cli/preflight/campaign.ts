@@ -84,10 +84,11 @@ export function selectSubjects(
   }
   const byName = new Map(items.map((node) => [node.metadata.name, node]))
   const ofEvaluators = { ...campaign, spec: getEvaluatorSpec(campaign.spec) ?? campaign.spec }
-  const subjects = roles.flatMap(sample).map(({ node, dataset, isEvaluator }) => ({
+  const subjects = roles.flatMap(sample).map(({ node, dataset, labelLog, isEvaluator }) => ({
     ...plan,
     ...(isEvaluator && { isEvaluator, campaign: ofEvaluators }),
     dataset,
+    labelLog,
     node: byName.get(node.name) as Node,
   }))
   return { subjects, total: roles.flat().length }

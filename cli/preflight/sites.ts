@@ -32,7 +32,7 @@ export async function listSiteNodes(
 
 /** Never throws. */
 export async function probeSite(
-  { node, campaign, dataset, request, timeout }: Subject,
+  { node, campaign, dataset, labelLog, request, timeout }: Subject,
   id: string,
   { reader: { client }, signal }: Session,
 ): Promise<Probe> {
@@ -40,7 +40,7 @@ export async function probeSite(
   const annotate = (value: string | null) =>
     client.mergePatch(sites, { name }, { metadata: { annotations: { [PREFLIGHT_ANNOTATION]: value } } })
   // A container trainer's data set names no labels.
-  const data = { ...withoutPaths(dataset), ...(request.depth === 'Access' && { unlabeled: true }) }
+  const data = { ...withoutPaths(dataset, labelLog), ...(request.depth === 'Access' && { unlabeled: true }) }
   try {
     await annotate(JSON.stringify({ id, dataset: campaign.spec.dataset, data, request } satisfies SiteProbe))
     for (const deadline = performance.now() + timeout * 1000; performance.now() < deadline;) {

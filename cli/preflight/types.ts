@@ -49,5 +49,6 @@ export interface Plan extends Installation, Pick<Session, 'timeout'> {
 export type Subject = Plan & {
   readonly node: Node
   readonly dataset: NodeDataset
+  readonly labelLog?: string | undefined
   readonly isEvaluator?: true | undefined
 }

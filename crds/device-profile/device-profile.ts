@@ -19,7 +19,7 @@ export const DeviceProfileSpec = z
       .boolean()
       .optional()
       .describe(
-        'If true, nodeSelector also matches the Sites that allow this namespace. A site has its own paths for each data set, and runs no sensors, actuators or offers. Default: false.',
+        "If true, nodeSelector also matches the Sites that allow this namespace. A site has its own paths for each data set, and runs only the sensors and actuators of its owner's profile. Default: false.",
       ),
     datasets: z
       .array(Dataset)

@@ -82,6 +82,14 @@ export const PROFILE = {
     ),
     note: 'The reason also applies if the sensor configuration is too large.',
   },
+  SitesNotCollecting: {
+    conditions: { Collecting: 'Warning' },
+    brief: 'a site does not collect',
+    advice: warning(
+      "A site's collector has a problem, or no selected site has a profile with sensors. The details stay at the site.",
+      'Ask its owner to run tributary site status (docs/guides/plants.md).',
+    ),
+  },
   CollectorsStarting: {
     conditions: { Collecting: 'None', ModelsOffered: 'None', Reporting: 'None' },
     message: (progress: string, daemonSet: string) => `${progress}; see DaemonSet ${daemonSet}`,

@@ -50,12 +50,18 @@ export const SiteStatus = z
       .boolean()
       .optional()
       .describe("False if the site's policy turns serving off. No EdgeModel then selects it."),
+    collects: z
+      .boolean()
+      .optional()
+      .describe(
+        "True if the site's owner has given it a profile with sensors. Only then does it get campaigns on a sensor's data.",
+      ),
     problems: z
       .array(
         z.object({
           reason: text(
             64,
-            'PolicyInvalid, AgentFailing, DocumentRejected, DiskUnusable, TooManyCampaigns or HubUnreachable.',
+            'PolicyInvalid, ProfileInvalid, AgentFailing, CollectorFailing, AwaitingAcceptance, CenterOutdated, DocumentRejected, DiskUnusable, TooManyCampaigns or HubUnreachable.',
           ),
           message: text(512, 'Details.'),
         }),

@@ -130,7 +130,8 @@ spec:
                   description: Nodes that belong to the profile. An empty selector matches every node.
                 includeSites:
                   description: "If true, nodeSelector also matches the Sites that allow this namespace. A site has its own paths
-                    for each data set, and runs no sensors, actuators or offers. Default: false."
+                    for each data set, and runs only the sensors and actuators of its owner's profile.
+                    Default: false."
                   type: boolean
                 datasets:
                   x-kubernetes-list-type: map

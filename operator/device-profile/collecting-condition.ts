@@ -15,8 +15,40 @@ import { buildNodeConfig } from './agent-access.ts'
 import { getDaemonSetName } from './daemon-set.ts'
 import type { CollectionView, Models } from './observe.ts'
 
-/** @param nodes the nodes that the profile selects */
+/** @param selected the nodes and sites that the profile selects */
 export function evaluateCollecting(
+  profile: DeviceProfile,
+  selected: readonly NodeView[],
+  collection: CollectionView,
+): ConditionState {
+  const { nodes = [], sites = [] } = Object.groupBy(selected, ({ site }) => (site ? 'sites' : 'nodes'))
+  if (nodes.length === 0 && sites.length > 0) return evaluateSites(sites)
+  const ofNodes = evaluateNodes(profile, nodes, collection)
+  // A site without a collector may be selected only for a data set of files.
+  return ofNodes.status === 'True' && sites.some(({ site }) => site?.collector === 'Failing')
+    ? evaluateSites(sites.filter(({ site }) => site?.collector))
+    : ofNodes
+}
+
+/** A site says only whether its collector works. One that is cut off counts as it has last reported. */
+function evaluateSites(sites: readonly NodeView[]): ConditionState {
+  const {
+    Running: running = [],
+    Failing: failing = [],
+    None: without = [],
+  } = Object.groupBy(sites, ({ site }) => site?.collector ?? 'None')
+  const clauses = Object.entries({
+    'a problem with the collector': failing,
+    'no profile with sensors': without,
+  })
+    .filter(([, found]) => found.length > 0)
+    .map(([problem, found]) => `${problem}: ${formatList(found.map(({ name }) => name))}`)
+  const message = [`${running.length} of ${sites.length} sites collect readings`, ...clauses].join('; ')
+  if (failing.length > 0 || running.length === 0) return falseVerdict('SitesNotCollecting', message)
+  return { status: 'True', reason: 'Collecting', message }
+}
+
+function evaluateNodes(
   profile: DeviceProfile,
   nodes: readonly NodeView[],
   collection: CollectionView,

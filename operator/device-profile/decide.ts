@@ -43,11 +43,11 @@ export function decide(observed: Observation): Decision {
   const { now, profile, nodes } = observed
   const selected = selectNodes(profile.spec, profile.namespace, nodes)
   if (observed.isNamespaceTerminating) return decideTermination(observed, selected)
-  // Sites run no collectors.
+  // A site runs its owner's collector, and no pod of this profile.
   const matching = profile.spec.includeSites ? selected.filter(({ site }) => !site) : selected
   const desired = getDesiredCollection(observed)
   const conditions: ConditionInput[] = [{ type: 'Ready', ...evaluateNodeMatch(selected) }]
-  if (desired) conditions.push(...buildCollectorConditions(profile, matching, desired))
+  if (desired) conditions.push(...buildCollectorConditions(profile, selected, desired))
   if (desired) conditions.push(...buildPrivacyConditions(profile, observed.protectedDatasets))
   conditions.push(...buildWarningConditions(profile))
   const isProtected = observed.collection?.settings.agentProtection !== undefined
@@ -89,12 +89,13 @@ function countNodes(nodes: readonly NodeView[]): Pick<DeviceProfileStatus, 'matc
 
 function buildCollectorConditions(
   profile: DeviceProfile,
-  nodes: readonly NodeView[],
+  selected: readonly NodeView[],
   collection: CollectionView,
 ): ConditionInput[] {
   const { sensors, microcontrollers } = profile.spec
+  const nodes = selected.filter(({ site }) => !site)
   return [
-    sensors?.length ? [{ type: 'Collecting', ...evaluateCollecting(profile, nodes, collection) }] : [],
+    sensors?.length ? [{ type: 'Collecting', ...evaluateCollecting(profile, selected, collection) }] : [],
     listReports(profile.spec).length > 0
       ? [{ type: 'Reporting', ...evaluateReporting(profile, nodes, collection) }]
       : [],

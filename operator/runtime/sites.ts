@@ -19,6 +19,7 @@ export function toSiteNode({
   const { name, uid = '', resourceVersion, labels, creationTimestamp } = metadata
   const ready = findCondition({ status }, 'Ready')
   const lastTransitionTime = status.lastContactTime ?? ready?.lastTransitionTime ?? creationTimestamp
+  const isFailing = status.problems?.some(({ reason }) => reason === 'CollectorFailing')
   return {
     apiVersion,
     kind,
@@ -28,7 +29,13 @@ export function toSiteNode({
         { type: 'Ready', status: ready?.status === 'True' ? 'True' : 'Unknown', lastTransitionTime },
       ],
     },
-    site: { uid, namespaces: spec.namespaces, serves: status.serves, campaigns: status.campaigns ?? [] },
+    site: {
+      uid,
+      namespaces: spec.namespaces,
+      serves: status.serves,
+      ...(status.collects && { collector: isFailing ? 'Failing' : 'Running' }),
+      campaigns: status.campaigns ?? [],
+    },
   }
 }
 

@@ -55,6 +55,8 @@ export interface SiteView {
   uid: string
   namespaces: readonly string[]
   serves?: boolean | undefined
+  /** Set if the site runs a collector. */
+  collector?: 'Running' | 'Failing'
   campaigns: readonly SiteCampaignStatus[]
 }
 

@@ -1,4 +1,5 @@
 // Derives a site's assignments from the campaigns that select it. Pure, so a restarted operator sends the same ones.
+import { toModelFacts } from '#collection/describe-model.ts'
 import { servesPersonalized } from '#crds/federated-round/personalization.ts'
 import {
   getEvaluatorSpec,
@@ -6,6 +7,8 @@ import {
   getContainerTrainer,
   getRounds,
 } from '#crds/federated-round/spec-access.ts'
+import { isWeightsOnly } from '#federation/artifact/model-format.ts'
+import { qualifiedName } from '#federation/model-name.ts'
 import { findUnreachableEpsilon } from '#federation/privacy/settings-from-spec.ts'
 import {
   MAX_SITE_MESSAGE,
@@ -27,6 +30,7 @@ import {
 import type { NodeDataset } from '../federated-round/training-pod/dataset-config.ts'
 import { inferRevision } from '../privacy-budget/mechanism.ts'
 import type { SiteResource } from '../runtime/custom-resources.ts'
+import { selectsNode } from '../runtime/nodes.ts'
 import { toSiteNode } from '../runtime/sites.ts'
 import type { FederatedRound, NodeView } from '../runtime/types.ts'
 import { hasEnded, toDataProfile, toNodeView, toObserved } from '../runtime/views.ts'
@@ -37,7 +41,7 @@ type Sources = Pick<Caches, 'campaigns' | 'models' | 'profiles'>
 export function listAssignments(
   sources: Sources,
   site: SiteResource,
-): Pick<Orders, 'assignments' | 'running'> {
+): Pick<Orders, 'assignments' | 'running' | 'models'> {
   const node = toNodeView(toSiteNode(site))
   const running = sources.campaigns
     .list((campaign) => !hasEnded(campaign))
@@ -47,7 +51,26 @@ export function listAssignments(
   return {
     assignments: running.flatMap((campaign) => assign(sources, campaign, node) ?? []),
     running: running.map(({ uid }) => uid),
+    models: node.site?.collector ? listModels(sources, node) : [],
   }
+}
+
+/** The site does not say which models its actuators obey, so it learns of all that it serves. */
+function listModels({ models }: Sources, node: NodeView): NonNullable<Orders['models']> {
+  return models
+    .list()
+    .map(toObserved)
+    .filter(
+      ({ namespace, spec, deleting }) =>
+        !deleting && spec.serving && selectsNode(spec.serving, namespace, node),
+    )
+    .sort((a, b) => compareNames(qualifiedName(a), qualifiedName(b)))
+    .map(({ namespace, name, uid, spec, status }) => ({
+      namespace,
+      name,
+      uid: status?.history?.uid ?? uid,
+      facts: toModelFacts({ ...spec, isWeightsOnly: isWeightsOnly(status) }),
+    }))
 }
 
 function assign(
@@ -85,7 +108,7 @@ function canBePlanned({ campaign: { spec }, model }: PlanSubject): boolean {
 
 function buildTerms(
   subject: PlanSubject,
-  { dataset, bytesPerSecond, downloadBytesPerSecond, isEvaluator }: Candidate,
+  { dataset, labelLog, bytesPerSecond, downloadBytesPerSecond, isEvaluator }: Candidate,
 ): Terms {
   const { campaign, model } = subject
   const { spec } = campaign
@@ -94,7 +117,7 @@ function buildTerms(
   return {
     dataset: ((isEvaluator && getEvaluatorSpec(spec)) ?? spec).dataset,
     ...(isEvaluator && { isEvaluator }),
-    data: withoutPaths(dataset),
+    data: withoutPaths(dataset, labelLog),
     rounds: getRounds(spec),
     plan: { training, task, podLimitBytes },
     model: spec.modelRef?.name,
@@ -108,11 +131,15 @@ function buildTerms(
   }
 }
 
-export function withoutPaths({
-  hostPath: _path,
-  files: _files,
-  labels,
-  ...settings
-}: NodeDataset): Terms['data'] {
-  return { ...settings, labels: labels && { ...labels, file: undefined, directory: undefined } }
+/** @param labelLog the name by which the site finds the table of `labelsFrom` */
+export function withoutPaths(
+  { hostPath: _path, files: _files, labels, labelsFrom, ...settings }: NodeDataset,
+  labelLog?: string,
+): Terms['data'] {
+  const table = labelsFrom?.table && { ...labelsFrom.table, hostPath: undefined, files: undefined }
+  return {
+    ...settings,
+    labels: labels && { ...labels, file: undefined, directory: undefined },
+    ...(labelsFrom && { labelsFrom: { ...labelsFrom, dataset: labelLog, file: undefined, table } }),
+  }
 }

@@ -20,7 +20,7 @@ const RENEW_MS = 15_000
 const GRACE_MS = 40_000
 const MAX_PREFLIGHT_LENGTH = 8192
 
-export interface SiteObservation extends Pick<Orders, 'assignments' | 'running' | 'probe'> {
+export interface SiteObservation extends Pick<Orders, 'assignments' | 'running' | 'probe' | 'models'> {
   now: number
   site: Observed<SiteSpec, SiteStatus>
   isNameTaken: boolean
@@ -32,9 +32,16 @@ export interface SiteObservation extends Pick<Orders, 'assignments' | 'running' 
 export type SiteAction = { kind: 'revoke' } | { kind: 'admit'; orders: Omit<Orders, 'serial'> }
 
 export function decideSite(observed: SiteObservation): Outcome<SiteStatus, SiteAction> {
-  const { site, hub, running, probe, isNameTaken } = observed
+  const { site, hub, running, probe, models, isNameTaken } = observed
   const assignments = observed.assignments.slice(0, MAX_SITE_CAMPAIGNS)
-  const orders = { formatVersion: 1, siteKey: site.spec.publicKey, assignments, running, probe } as const
+  const orders = {
+    formatVersion: 1,
+    siteKey: site.spec.publicKey,
+    assignments,
+    running,
+    probe,
+    models,
+  } as const
   const action: SiteAction = isNameTaken || site.deleting ? { kind: 'revoke' } : { kind: 'admit', orders }
   return {
     status: buildStatus(observed, assignments),
@@ -47,12 +54,15 @@ function buildStatus(observed: SiteObservation, assignments: readonly SiteAssign
   const { site, report, now } = observed
   const { lastContactTime, ...ready } = assessContact(observed)
   const problems = listProblems(observed)
-  const { version, serves } = report ? { ...report, version: report.softwareVersion } : { ...site.status }
+  const { version, serves, collects } = report
+    ? { ...report, version: report.softwareVersion }
+    : { ...site.status }
   const status = ready.reason === 'Connected' ? 'True' : 'False'
   return {
     ...buildCommonStatus(site, [{ type: 'Ready', status, ...ready }], now),
     ...(lastContactTime && { lastContactTime }),
     ...(version && { version, serves }),
+    ...(collects && { collects }),
     ...(problems.length > 0 && { problems }),
     ...(assignments.length > 0 && { campaigns: assignments.map((each) => toCampaignStatus(observed, each)) }),
     ...pickPreflight(observed),

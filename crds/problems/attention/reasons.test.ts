@@ -137,6 +137,7 @@ const PROFILE: Texts = {
   ValuesUnavailable: 'values unavailable',
   CameraFrozen: 'camera frozen',
   PayloadMismatch: 'payload mismatch',
+  SitesNotCollecting: 'a site does not collect',
   NoReadings: 'no device sends readings',
   DiskFull: 'disk full',
   StoreFailed: 'cannot store readings',

@@ -235,7 +235,7 @@ export const OBSERVED = {
     brief: '{node} is held at its version',
     agent: info(
       'The node is held at its version.',
-      'To release it, remove the label tributary.dev/hold or the local override (docs/kinds/edgemodel.md#override-a-rollout-on-one-node).',
+      'To release it, remove the label tributary.dev/hold or the local override (docs/kinds/edgemodel.md#override-a-rollout-on-one-node). At a site, its owner may have to accept the version.',
     ),
   },
   Starting: { message: ({ program }: { program: string }) => `${program} has not connected to the hub yet` },

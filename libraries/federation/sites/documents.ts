@@ -100,6 +100,11 @@ const DOCUMENTS = {
     /** The campaigns that have not ended. A site keeps their local state, even while they are not assigned. */
     running: z.array(uid),
     probe: SiteProbe.optional(),
+    /**
+     * The served models, if the site collects. `facts` are ModelFacts, and are parsed later. They are not among the
+     * terms, so approvals stay valid. Operators of 0.5.0 and older omit the list.
+     */
+    models: z.array(z.object({ namespace: name, name, uid, facts: z.unknown() })).optional(),
   }),
   report: z.object({
     formatVersion,
@@ -107,6 +112,8 @@ const DOCUMENTS = {
     serial,
     softwareVersion: z.string().max(64),
     serves: z.boolean(),
+    /** The site runs a collector. */
+    collects: z.boolean().optional(),
     answers: z.array(SiteAnswer).max(MAX_SITE_CAMPAIGNS),
     problems: z.array(z.object({ reason: z.string().regex(/^[A-Za-z]{1,64}$/), message })).max(8),
     probe: SiteProbeAnswer.optional(),

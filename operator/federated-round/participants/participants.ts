@@ -13,6 +13,8 @@ import type { NodeDataset, ModelDataConfig } from '../training-pod/dataset-confi
 export interface Candidate extends RateLimits {
   node: NodeView
   dataset: NodeDataset
+  /** The name of the data set with the labels, if that is another one. */
+  labelLog?: string
   /** The same object for all nodes of a profile. */
   link?: Link
   /** Set if the node only evaluates. */
@@ -40,6 +42,7 @@ export function findCandidates(
       const { isReadable, ...offered } = offerData(declared, config, profile.spec.datasets)
       const part = {
         ...offered,
+        ...(offered.dataset.labelsFrom && config.later && { labelLog: config.later.dataset }),
         ...getRateLimits(profile.spec.link, campaign.spec.transfer.linkFraction),
         ...(profile.spec.link && { link: profile.spec.link }),
       }
@@ -52,10 +55,15 @@ export function findCandidates(
     if (!matchesSelector(participants.nodeSelector, node.labels)) continue
     if (ofEvaluators.some(({ spec }) => selectsNode(spec, campaign.namespace, node))) continue
     const offer = offers.find(({ selection }) => selectsNode(selection, campaign.namespace, node))
-    // A site has no sensor readings.
-    if (offer?.isUsable && !(node.site && offer.part.dataset.collected)) found.push({ node, ...offer.part })
+    if (offer?.isUsable && mayHaveData(node, offer.part.dataset)) found.push({ node, ...offer.part })
   }
   return found.sort((a, b) => compareNames(a.node.name, b.node.name))
+}
+
+/** A site has readings only if it reports a collector, and never has a camera's frames. */
+function mayHaveData({ site }: NodeView, { collected, frames, labelsFrom }: NodeDataset): boolean {
+  if (!site || !(collected ?? labelsFrom?.table?.collected)) return true
+  return site.collector !== undefined && !frames
 }
 
 /** Like `findCandidates`, for the nodes that only evaluate. */

@@ -134,7 +134,7 @@ spec:
                             message: operators In and NotIn require values; Exists and DoesNotExist must have none
                   description: Nodes that belong to the profile. An empty selector matches every node.
                 includeSites:
-                  description: "If true, nodeSelector also matches the Sites that allow this namespace. A site has its own paths for each data set, and runs no sensors, actuators or offers. Default: false."
+                  description: "If true, nodeSelector also matches the Sites that allow this namespace. A site has its own paths for each data set, and runs only the sensors and actuators of its owner's profile. Default: false."
                   type: boolean
                 datasets:
                   x-kubernetes-list-type: map

@@ -157,6 +157,9 @@ spec:
                 serves:
                   description: False if the site's policy turns serving off. No EdgeModel then selects it.
                   type: boolean
+                collects:
+                  description: True if the site's owner has given it a profile with sensors. Only then does it get campaigns on a sensor's data.
+                  type: boolean
                 problems:
                   description: Problems that concern the whole site.
                   maxItems: 16
@@ -167,7 +170,7 @@ spec:
                       reason:
                         type: string
                         maxLength: 64
-                        description: PolicyInvalid, AgentFailing, DocumentRejected, DiskUnusable, TooManyCampaigns or HubUnreachable.
+                        description: PolicyInvalid, ProfileInvalid, AgentFailing, CollectorFailing, AwaitingAcceptance, CenterOutdated, DocumentRejected, DiskUnusable, TooManyCampaigns or HubUnreachable.
                       message:
                         type: string
                         maxLength: 512
