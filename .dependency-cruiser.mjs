@@ -12,6 +12,7 @@ const PURE_HELPERS = '^libraries/util/((sum|sorted-json)\\.ts$|text/)'
 /** Code that reads the node's token or sends requests with it. */
 const TOKEN_HOLDERS =
   '^edge-agent/fetcher/|^libraries/federation/wire/((token|channel|stream)\\.ts$|transfer/)'
+const SITE_PROFILE = '^site-agent/collection/profile\\.ts$'
 
 // Directories, as regular expression alternatives.
 const PROGRAMS = 'operator|hub|edge-agent|site-agent'
@@ -179,9 +180,21 @@ const rules = [
   ),
   rule(
     'no-kubernetes-in-site',
-    'A site knows only what the operator has signed.',
+    "A site knows the center's objects only by what the operator has signed. One file reads the owner's own DeviceProfile, so that a site needs no second language for sensors.",
+    { ...under('site-agent'), pathNot: `${SITE_PROFILE}|${TEST}` },
+    under('crds|libraries/collection'),
+  ),
+  rule(
+    'no-operator-in-site',
+    'The operator is a separate program.',
     sourcesUnder('site-agent'),
-    under('operator|crds'),
+    under('operator'),
+  ),
+  rule(
+    'site-loads-profile-lazily',
+    'A site without a profile does not pay for the kinds and their validation.',
+    sourcesUnder('site-agent'),
+    { path: SITE_PROFILE, dependencyTypesNot: ['type-only', 'dynamic-import'] },
   ),
   rule('no-operator-in-hub', 'The hub is a separate program.', sourcesUnder('hub'), {
     ...under('operator'),

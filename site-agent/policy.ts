@@ -5,6 +5,7 @@ import * as z from 'zod'
 import { DatasetConfiguration } from '#data-readers/configuration.ts'
 import { ALL_COLUMNS } from '#data-readers/table/column-rules.ts'
 import { SettingsError } from '#edge-agent/settings-error.ts'
+import { qualifiedName } from '#federation/model-name.ts'
 import { BOUNDS } from '#federation/privacy/settings.ts'
 import { areSameColumns } from '#federation/privacy/unit.ts'
 import { isDigest } from '#util/digest.ts'
@@ -85,7 +86,28 @@ const DatasetPolicy = z.strictObject({
     .default({}),
   budget: z.strictObject({ epsilon: z.number().gt(0), delta: z.number().gt(0).max(0.001) }).optional(),
 })
-export type DatasetPolicy = z.infer<typeof DatasetPolicy> & { path: string }
+export type DatasetPolicy = z.infer<typeof DatasetPolicy> & { path: string; sensor?: SensorData }
+
+/** A data set of the owner's DeviceProfile. */
+export interface SensorData extends Pick<DatasetConfiguration, 'calendar' | 'minCellCount'> {
+  /** The collector's database. */
+  readonly path: string
+  readonly layout: Pick<
+    DatasetConfiguration,
+    'sqlite' | 'time' | 'groupBy' | 'reread' | 'collected' | 'stepSeconds'
+  >
+  readonly labelColumns: readonly string[] | undefined
+}
+
+/** What the owner's DeviceProfile adds to the policy. */
+export interface ProfileFacts {
+  readonly datasets: ReadonlyMap<string, SensorData>
+  readonly namespace: string
+  /** The names of the EdgeModels that the actuators obey. */
+  readonly models: readonly string[]
+}
+
+const NO_PROFILE: ProfileFacts = { datasets: new Map(), namespace: '', models: [] }
 
 /** The unit that the policy's guarantee and budget are about. Undefined means one row. */
 export const getProtectedColumns = ({
@@ -130,6 +152,7 @@ const PolicyFile = z.strictObject({
   models: z
     .array(z.string().refine(isDigest, 'expected a digest that tributary site pending shows'))
     .default([]),
+  acceptance: z.enum(['Automatic', 'EachVersion']).default('Automatic'),
   messages: z.enum(['ReasonOnly', 'Full']).default('ReasonOnly'),
   serve: z.boolean().default(true),
   datasets: z.record(z.string(), DatasetPolicy).default({}),
@@ -140,6 +163,8 @@ const PolicyFile = z.strictObject({
 export interface SitePolicy extends Omit<z.infer<typeof PolicyFile>, 'datasets' | 'trainers'> {
   datasets: ReadonlyMap<string, DatasetPolicy>
   trainers: ReadonlyMap<string, RegisteredTrainer>
+  /** The qualified names of the models whose versions need the owner's acceptance. */
+  guarded?: readonly string[]
 }
 
 const MAX_POLICY_BYTES = 1024 * 1024
@@ -148,24 +173,34 @@ const MAX_POLICY_BYTES = 1024 * 1024
 export async function readPolicy(
   file: string | undefined,
   paths: Readonly<Record<string, string>>,
+  profile?: ProfileFacts,
 ): Promise<SitePolicy> {
-  if (file === undefined) return toPolicy({ approval: 'EachCampaign' }, paths)
+  if (file === undefined) return toPolicy({ approval: 'EachCampaign' }, paths, profile)
   try {
     const value: unknown = parse((await readFileBounded(file, MAX_POLICY_BYTES)).toString())
     // An editor may have just truncated the file, which must not lift its limits.
     if (value === null) throw new Error('the file is empty; write at least one field, such as approval: Once')
-    return toPolicy(value, paths)
+    return toPolicy(value, paths, profile)
   } catch (error) {
     throw new SettingsError(`policy ${file}: ${getErrorMessage(error)}`)
   }
 }
 
-export function toPolicy(value: unknown, paths: Readonly<Record<string, string>> = {}): SitePolicy {
+export function toPolicy(
+  value: unknown,
+  paths: Readonly<Record<string, string>> = {},
+  profile = NO_PROFILE,
+): SitePolicy {
   const { data: policy, error } = PolicyFile.safeParse(value)
   if (error) throw new Error(describeIssues(error))
-  const datasets = new Map(
-    Object.keys({ ...paths, ...policy.datasets }).map((name) => {
+  const datasets = new Map<string, DatasetPolicy>(
+    [...Object.keys({ ...paths, ...policy.datasets }), ...profile.datasets.keys()].map((name) => {
       const rules = policy.datasets[name] ?? DatasetPolicy.parse({})
+      const sensor = profile.datasets.get(name)
+      if (sensor) {
+        checkSensorRules(name, { path: paths[name], ...rules })
+        return [name, { ...withPerson(name, rules), path: sensor.path, sensor }]
+      }
       const [path, other] = new Set([rules.path ?? [], paths[name] ?? []].flat())
       if (path === undefined || other !== undefined)
         throw new Error(`datasets.${name}: give its path either here or with --dataset ${name}=PATH`)
@@ -177,8 +212,61 @@ export function toPolicy(value: unknown, paths: Readonly<Record<string, string>>
     const unknown = trainer.datasets.find((dataset) => !datasets.has(dataset))
     if (unknown !== undefined)
       throw new Error(`trainers.${name}.datasets: the site has no data set ${unknown}`)
+    const live = trainer.datasets.find((dataset) => profile.datasets.has(dataset))
+    if (live !== undefined)
+      throw new Error(
+        `trainers.${name}.datasets: ${live} is a sensor's readings, which no trainer may read; remove it`,
+      )
   }
-  return { ...policy, datasets, trainers: new Map(Object.entries(policy.trainers)) }
+  if (!policy.serve && profile.models.length > 0)
+    throw new Error(
+      "serve: the profile's actuators need the site's models; remove it, or remove the actuators",
+    )
+  const guarded = profile.models.map((name) => qualifiedName({ namespace: profile.namespace, name }))
+  return {
+    ...policy,
+    datasets,
+    trainers: new Map(Object.entries(policy.trainers)),
+    ...(policy.acceptance === 'EachVersion' && { guarded }),
+  }
+}
+
+const FILE_RULES = [
+  'path',
+  'files',
+  'labels',
+  'sqlite',
+  'sheet',
+  'longForm',
+  'rename',
+  'convert',
+  'missing',
+  'csv',
+] as const
+
+function checkSensorRules(dataset: string, rules: z.infer<typeof DatasetPolicy>): void {
+  const {
+    require: { guarantee, groupBy, maxEpsilon },
+    budget,
+    person,
+  } = rules
+  const [ofRows] =
+    Object.entries({
+      budget,
+      'require.guarantee': guarantee === 'Rows',
+      'require.groupBy': groupBy,
+      // With a person, the limit is about that person.
+      'require.maxEpsilon': person && guarantee !== 'Any' && maxEpsilon,
+    }).find(([, value]) => value) ?? []
+  if (ofRows)
+    throw new Error(
+      `datasets.${dataset}.${ofRows}: it needs a Rows guarantee, which cannot cover a sensor's growing readings; remove it, or export the readings to a file`,
+    )
+  const ofFiles = FILE_RULES.find((field) => rules[field] !== undefined)
+  if (ofFiles)
+    throw new Error(
+      `datasets.${dataset}.${ofFiles}: it applies only to files, but the profile gives this data set a sensor; remove it${ofFiles === 'path' ? ' here and in --dataset' : ''}`,
+    )
 }
 
 /** The center can only group by the person, and needs to for a guarantee, so a list of columns always has it. */

@@ -12,6 +12,7 @@ import {
 } from '#federation/sites/documents.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { writeRecord } from '#util/files/records.ts'
+import type { CollectionState } from './collection/collection.ts'
 import type { CenterDocuments } from './link/documents.ts'
 import { limitText } from './disclosure/wording.ts'
 import type { HubLink } from './link/link.ts'
@@ -34,9 +35,11 @@ export interface JudgedCampaign extends SiteVerdict {
 interface Findings {
   readonly policy: SitePolicy
   readonly campaigns: readonly JudgedCampaign[]
-  /** An error or a text, by reason. Undefined values are no problems. */
+  /** An error, a text or a list of texts, by reason. Undefined values are no problems. */
   readonly problems: ReadonlyMap<string, unknown>
   readonly probe: SiteProbeAnswer | undefined
+  /** Set if the site has a profile. */
+  readonly collection?: CollectionState | undefined
 }
 
 type ReporterContext = Pick<JudgeContext, 'paths' | 'account' | 'log'> & {
@@ -44,6 +47,9 @@ type ReporterContext = Pick<JudgeContext, 'paths' | 'account' | 'log'> & {
   documents: CenterDocuments
   link: HubLink
 }
+
+const NO_ACTUATORS =
+  'warning: acceptance in the policy has no effect, because the site has no profile with actuators'
 
 export class SiteReporter {
   readonly #context: ReporterContext
@@ -60,7 +66,12 @@ export class SiteReporter {
     const { link, log, paths } = this.#context
     link.report(this.#sign('report', this.#toReport(findings)))
     const status = await this.#toStatus(findings)
-    const lines = [...status.datasets, ...status.problems, ...status.campaigns.map(formatCampaignState)]
+    const lines = [
+      ...status.datasets,
+      ...(findings.collection?.notes ?? []),
+      ...status.problems,
+      ...status.campaigns.map(formatCampaignState),
+    ]
     const text = JSON.stringify(status)
     try {
       if (text !== this.#written) await writeRecord(paths.status, status)
@@ -72,7 +83,7 @@ export class SiteReporter {
     this.#logged = new Set(lines)
   }
 
-  #toReport({ policy, campaigns, problems, probe }: Findings): SiteReport {
+  #toReport({ policy, campaigns, problems, probe, collection }: Findings): SiteReport {
     const { documents, paths } = this.#context
     const answers = campaigns.flatMap(({ assignment, state, message, crash, facts, identityKey }) => {
       if (state === 'Checking') return []
@@ -103,25 +114,32 @@ export class SiteReporter {
       softwareVersion,
       answers,
       serves: policy.serve,
+      ...(collection && { collects: true }),
       problems: listed,
       probe,
     }
   }
 
-  async #toStatus({ policy, campaigns, problems }: Findings): Promise<LocalStatus> {
+  async #toStatus({ policy, campaigns, problems, collection }: Findings): Promise<LocalStatus> {
     const { identity, link } = this.#context
     return {
       formatVersion: 1,
       name: identity.name,
       connection: link.connection,
       problems: [...problems].flatMap(([reason, cause]) =>
-        cause ? `${reason}: ${getErrorMessage(cause)}` : [],
+        cause ? [cause].flat().map((each) => `${reason}: ${getErrorMessage(each)}`) : [],
       ),
+      ...(collection && {
+        collection: [...collection.notes, ...collection.counts],
+        questions: [...collection.questions],
+      }),
       datasets: (
         await Promise.all(
           [...policy.datasets].map(([name, dataset]) => this.#describeDataset(name, dataset, policy)),
         )
-      ).flat(),
+      )
+        .flat()
+        .concat(policy.guarded?.length === 0 ? [NO_ACTUATORS] : []),
       campaigns: campaigns.map(
         ({
           assignment: { namespace, name, uid },
@@ -154,7 +172,7 @@ export class SiteReporter {
     { approval }: Findings['policy'],
   ): Promise<string[]> {
     const place = await locateFiles(dataset).then(
-      (files) => `is at ${describePlace(files, dataset)}`,
+      (files) => `is ${dataset.sensor ? 'live, ' : ''}at ${describePlace(files, dataset)}`,
       (error: unknown) => `cannot be opened: ${getErrorMessage(error)}`,
     )
     return [

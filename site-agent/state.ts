@@ -27,6 +27,9 @@ const FILES = {
   history: 'history',
   agent: 'agent',
   exits: 'exits',
+  readings: 'readings',
+  certificates: 'certificates',
+  acceptances: 'acceptances',
 }
 export type SitePaths = Readonly<typeof FILES>
 
@@ -84,6 +87,10 @@ const FitRequest = z.object({
 })
 export type FitRequest = z.infer<typeof FitRequest>
 
+/** A model's version or change that the owner must accept before it commands an actuator. */
+const Question = z.object({ id: z.string(), review: z.array(z.string()), isDenied: z.boolean() })
+export type Question = z.infer<typeof Question>
+
 /** What `tributary join` tells the owner's other commands. */
 export const LocalStatus = z.object({
   formatVersion,
@@ -91,6 +98,9 @@ export const LocalStatus = z.object({
   connection: z.string(),
   problems: z.array(z.string()),
   datasets: z.array(z.string()),
+  /** Both are set if the site has a profile. */
+  collection: z.array(z.string()).optional(),
+  questions: z.array(Question).optional(),
   campaigns: z.array(
     z.object({
       name: z.string(),

@@ -1,10 +1,14 @@
-// The loop of `tributary join`: read the policy, judge each assignment, run the accepted ones, and report.
+// The loop of `tributary join`: read the profile and the policy, judge each assignment, run the accepted ones, and report.
 import { join } from 'node:path'
 import { emptyDir, hasLastingRecords } from '#edge-agent/state-dir/empty.ts'
 import type { Orders, SiteAssignment, SiteProbe, SiteProbeAnswer } from '#federation/sites/documents.ts'
+import type { CollectorReport } from '#federation/wire/generated/tributary.ts'
 import { listDirectory } from '#util/files/records.ts'
 import { removeLargeTree } from '#util/files/remove.ts'
 import type { ProcessExit } from '#util/process/container-process.ts'
+import { type CollectionState, planCollection } from './collection/collection.ts'
+import type { SiteProfile } from './collection/profile.ts'
+import type { ServedVersions } from './collection/rules.ts'
 import type { CenterDocuments } from './link/documents.ts'
 import type { HubLink } from './link/link.ts'
 import type { SitePolicy } from './policy.ts'
@@ -16,6 +20,7 @@ import { toProbeAnswer, toProbeJob } from './work/probe.ts'
 import type { SiteProcesses } from './work/processes.ts'
 
 const AGENT = 'agent'
+const COLLECTOR = 'collector'
 /** An ended campaign's process gets this long to hand its personal parameters over to the agent. */
 const HANDOVER_MS = 10_000
 
@@ -25,7 +30,9 @@ export interface SupervisorContext extends JudgeContext {
   readonly link: HubLink
   readonly processes: SiteProcesses
   readonly serving: ServingFlags
-  readonly readPolicy: () => Promise<SitePolicy>
+  readonly secretsFolder?: string | undefined
+  readonly readProfile?: (() => Promise<SiteProfile>) | undefined
+  readonly readPolicy: (profile: SiteProfile | undefined) => Promise<SitePolicy>
 }
 
 export class Supervisor {
@@ -34,21 +41,25 @@ export class Supervisor {
   readonly #judges = new Map<string, { judge: CampaignJudge; assignedMs: number }>()
   /** The last valid policy. It keeps the agent serving while the file is invalid. */
   #policy: SitePolicy
+  /** The last valid profile that had a valid policy. */
+  #profile: SiteProfile | undefined
   #cleanedFor = ''
 
-  constructor(context: SupervisorContext, policy: SitePolicy) {
+  constructor(context: SupervisorContext, policy: SitePolicy, profile?: SiteProfile) {
+    this.#profile = profile
     this.#context = context
     this.#reporter = new SiteReporter(context)
     this.#policy = policy
   }
 
   async step(): Promise<void> {
-    const { documents, link, processes, account, readPolicy } = this.#context
+    const { documents, link, processes, account } = this.#context
     const problems = new Map<string, unknown>([['DocumentRejected', link.rejection]])
-    const policy = await readPolicy().catch((error: unknown) => void problems.set('PolicyInvalid', error))
-    this.#policy = policy ?? this.#policy
+    const policy = await this.#readSettings(problems)
     const { orders } = documents
     const jobs = this.#planServing()
+    const collection = await this.#planCollection(jobs)
+    for (const [reason, cause] of collection?.problems ?? []) problems.set(reason, cause)
     const campaigns: JudgedCampaign[] = []
     for (const assignment of orders?.assignments ?? [])
       campaigns.push(await this.#judge(assignment, policy, jobs))
@@ -66,12 +77,42 @@ export class Supervisor {
     ]
     for (const chore of chores) await chore().catch((error: unknown) => problems.set('DiskUnusable', error))
     problems.set('AgentFailing', describeExit(processes.getExit(AGENT)))
-    await this.#reporter.publish({ policy: this.#policy, campaigns, problems, probe })
+    await this.#reporter.publish({ policy: this.#policy, campaigns, problems, probe, collection })
   }
 
   async stop(): Promise<void> {
     const closing = [...this.#judges.values()].map(({ judge }) => judge.close())
     await Promise.all([this.#context.processes.sync(new Map()), ...closing])
+  }
+
+  /** Returns undefined while the policy is invalid. */
+  async #readSettings(problems: Map<string, unknown>): Promise<SitePolicy | undefined> {
+    const { readProfile, readPolicy } = this.#context
+    const edited = await readProfile?.().catch((error: unknown) => void problems.set('ProfileInvalid', error))
+    const profile = edited ?? this.#profile
+    const policy = await readPolicy(profile).catch(
+      (error: unknown) => void problems.set('PolicyInvalid', error),
+    )
+    this.#policy = policy ?? this.#policy
+    // A new actuator must not run under a policy that the owner has since tried to tighten.
+    if (policy) this.#profile = profile
+    return policy
+  }
+
+  async #planCollection(jobs: Map<string, SiteJob>): Promise<CollectionState | undefined> {
+    const { documents, paths, processes, secretsFolder } = this.#context
+    if (!this.#profile) return undefined
+    const collection = await planCollection(paths, {
+      profile: this.#profile,
+      policy: this.#policy,
+      orders: documents.orders,
+      served: processes.getMessage(AGENT) as ServedVersions | undefined,
+      report: processes.getMessage(COLLECTOR) as CollectorReport | undefined,
+      crash: describeExit(processes.getExit(COLLECTOR)),
+    })
+    processes.setRules(collection.rules)
+    jobs.set(COLLECTOR, { kind: 'collect', plan: collection.plan, secretsFolder })
+    return collection
   }
 
   #planServing(): Map<string, SiteJob> {
@@ -97,7 +138,9 @@ export class Supervisor {
     return {
       ...verdict,
       assignment,
-      activity: isSuspended ? 'the center has suspended it' : processes.getActivity(toJobName(uid)),
+      activity: isSuspended
+        ? 'the center has suspended it'
+        : (processes.getMessage(toJobName(uid)) as string | undefined),
       crash: job && describeExit(processes.getExit(toJobName(uid))),
     }
   }

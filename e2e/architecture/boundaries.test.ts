@@ -102,7 +102,12 @@ const REJECTED: Record<string, readonly Import[]> = {
     ['edge-agent', '#crds/common/names.ts'],
   ],
   'site-only-from-entries': [['edge-agent', '#site-agent/refusal.ts']],
-  'no-kubernetes-in-site': [['site-agent', '#crds/common/names.ts']],
+  'no-kubernetes-in-site': [
+    ['site-agent', '#crds/common/names.ts'],
+    ['site-agent', '#collection/collector-config.ts'],
+  ],
+  'no-operator-in-site': [['site-agent', '#operator/kube/apply.ts']],
+  'site-loads-profile-lazily': [['site-agent', '#site-agent/collection/profile.ts']],
   'no-operator-in-hub': [['hub', '#operator/edge-model/observe.ts']],
   'hub-uses-kube-only-at-startup': [['hub', '#operator/kube/apply.ts']],
   'operator-uses-hub-only-at-startup': [['operator/hub-client', '#hub/hub.ts']],

@@ -24,6 +24,8 @@ export function createJoinCommand(dependencies: Dependencies): Command {
     .requiredOption('--trust <fingerprint>', "the center's fingerprint, from `tributary keys fingerprint`")
     .option('--dataset <name=path>', 'a data set and its file, directory or pattern; repeatable', append)
     .option('--policy <file>', "the site's policy (default: ask for approval of each campaign)")
+    .option('--profile <file>', "a DeviceProfile with the site's own sensors and actuators")
+    .option('--secrets-folder <path>', 'directory with one directory for each secretRef of the profile')
     .option('--name <name>', "the site's name (default: its last name, or the host name)")
     .option(
       '--namespace <name>',
@@ -47,8 +49,8 @@ export function createJoinCommand(dependencies: Dependencies): Command {
 export function createSiteCommand(dependencies: Dependencies): Command {
   const site = new Command('site').description('review and decide what runs at this site, as its owner')
   const shown = {
-    status: 'show the connection, the data sets and the campaigns',
-    pending: 'show each campaign that awaits approval, and what it would send',
+    status: 'show the connection, the data sets, the sensors and the campaigns',
+    pending: 'show each campaign or version of a model that awaits approval',
     decisions: 'list the approvals and denials',
     log: 'show what the site has sent, by campaign and kind',
     manifest: 'print the Site manifest for the center',
@@ -75,9 +77,9 @@ export function createSiteCommand(dependencies: Dependencies): Command {
       .action(async (id: string, flags: SiteFlags) =>
         reportErrors((await import('./owner.ts')).decideCampaign({ ...flags, id, isApproved }, dependencies)),
       )
-  addDecision('approve', true).description('let a campaign run')
+  addDecision('approve', true).description('let a campaign run, or a version command the actuators')
   addDecision('deny', false)
-    .description('refuse a campaign, or stop one that was approved')
+    .description('refuse a campaign or a version, or stop one that was approved')
     .option('--reason <text>', 'what the center is told')
   site
     .command('describe')

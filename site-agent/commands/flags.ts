@@ -10,6 +10,8 @@ export interface JoinFlags extends SiteFlags {
   trust: string
   dataset?: string[]
   policy?: string
+  profile?: string
+  secretsFolder?: string
   name?: string
   namespace?: string[]
   label?: string[]

@@ -1,5 +1,6 @@
 // `tributary join` prints the site's manifest, and runs the site until a signal arrives.
 import { readFile } from 'node:fs/promises'
+import { resolve } from 'node:path'
 import { stringify } from 'yaml'
 import type { Dependencies } from '#edge-agent/actions/context.ts'
 import { sleep, sleepUnlessAborted } from '#util/sleep.ts'
@@ -15,6 +16,7 @@ import { ignoreMissing } from '#util/files/disk-errors.ts'
 import { writeFileDurably } from '#util/files/records.ts'
 import { SerialQueue } from '#util/serial-queue.ts'
 import { type JoinFlags, parseDatasets, parsePairs } from './flags.ts'
+import { type ProfileSource, followProfile } from '../collection/profile-file.ts'
 import { saveSources } from '../description/sources.ts'
 import { CenterDocuments } from '../link/documents.ts'
 import { createSiteEndpoint } from '../link/endpoint.ts'
@@ -24,7 +26,7 @@ import { readPolicy } from '../policy.ts'
 import { SiteAccount } from '../review/account.ts'
 import { type SiteIdentity, type SitePaths, ensureIdentity, getSitePaths, prepareState } from '../state.ts'
 import { Supervisor } from '../supervisor.ts'
-import { toWording } from '../work/jobs.ts'
+import { type ServingFlags, toWording } from '../work/jobs.ts'
 import { SiteProcesses } from '../work/processes.ts'
 
 const STEP_MS = 500
@@ -40,19 +42,16 @@ export async function joinFederation(
       `--trust ${flags.trust}: expected sha256: and 64 digits, which the center gets from: tributary keys fingerprint`,
     )
   const datasets = parseDatasets(flags.dataset)
-  const { tlsFolder, tokensFolder } = flags
-  const serving = {
-    host: readHost(flags.host) ?? '',
-    port: readNumber('--port', flags.port, 65_535),
-    tlsFolder,
-    tokensFolder,
-  }
-  const policy = await readPolicy(flags.policy, datasets)
+  const serving = readServingFlags(flags)
   const paths = getSitePaths(flags.stateFolder, dependencies.environment)
+  const source = getProfileSource(flags)
+  const readProfile = source && followProfile(source, paths)
+  const profile = await readProfile?.()
+  const policy = await readPolicy(flags.policy, datasets, profile)
   await prepareState(paths)
   const lock = await lockState(paths, dependencies)
   const identity = await ensureIdentity(paths, flags.name)
-  await saveSources(paths, flags.policy, datasets)
+  await saveSources(paths, flags.policy, datasets, source)
   const documents = new CenterDocuments(paths, flags.trust, identity)
   await documents.load()
   const account = await SiteAccount.open(paths)
@@ -74,8 +73,15 @@ export async function joinFederation(
   const processes = new SiteProcesses({ ...shared, connection, clock })
   const parts = { link, http, account, processes, serving, compilations: new SerialQueue() }
   const supervisor = new Supervisor(
-    { ...shared, ...parts, readPolicy: () => readPolicy(flags.policy, datasets) },
+    {
+      ...shared,
+      ...parts,
+      secretsFolder: source?.secretsFolder,
+      readProfile,
+      readPolicy: (current) => readPolicy(flags.policy, datasets, current),
+    },
     policy,
+    profile,
   )
   const loop = async (): Promise<void> => {
     while (!signal.aborted) await supervisor.step().then(() => sleepUnlessAborted(STEP_MS, signal))
@@ -93,6 +99,31 @@ export async function joinFederation(
   http.destroy()
   lock.release()
   if (errors.length > 0) throw errors[0]
+}
+
+/** The paths are absolute, because the agent and the collector run in the state directory. */
+function readServingFlags({ host, port, tlsFolder, tokensFolder }: JoinFlags): ServingFlags {
+  return {
+    host: readHost(host) ?? '',
+    port: readNumber('--port', port, 65_535),
+    tlsFolder: tlsFolder && resolve(tlsFolder),
+    tokensFolder: tokensFolder && resolve(tokensFolder),
+  }
+}
+
+function getProfileSource({
+  profile,
+  secretsFolder,
+  namespace = ['default'],
+}: JoinFlags): ProfileSource | undefined {
+  if (profile !== undefined)
+    return {
+      file: resolve(profile),
+      namespaces: namespace,
+      secretsFolder: secretsFolder && resolve(secretsFolder),
+    }
+  if (secretsFolder === undefined) return undefined
+  throw new SettingsError('--secrets-folder has the Secrets of a profile; pass --profile too, or remove it')
 }
 
 /** The owner's commands take the lock for a moment, to see whether the site is running. */

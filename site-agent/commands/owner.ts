@@ -34,12 +34,17 @@ export async function showSite(
   dependencies: Dependencies,
 ): Promise<void> {
   const { paths, status } = await openSite(flags, dependencies)
-  const { name, connection, datasets, problems, campaigns } = status
+  const { name, connection, datasets, collection = [], questions = [], problems, campaigns } = status
   if (what === 'status') {
     print([
       `site ${name} is ${connection}`,
       ...datasets,
+      ...collection,
       ...problems,
+      ...questions.map(
+        ({ id, isDenied }) =>
+          `decision ${id} ${isDenied ? 'is denied' : 'is open: run tributary site pending'}`,
+      ),
       ...campaigns.flatMap((each) => [
         formatCampaignState(each),
         ...(each.activity ? [`  ${each.activity}`] : []),
@@ -67,12 +72,21 @@ export async function showSite(
 }
 
 async function printPending(
-  { campaigns, connection }: LocalStatus,
+  { campaigns, connection, questions = [] }: LocalStatus,
   { stateFolder, verbose }: SiteFlags & { verbose?: true },
 ): Promise<void> {
   const folder = stateFolder === undefined ? '' : ` --state-folder '${stateFolder}'`
   const pending = campaigns.filter(({ state }) => state === 'AwaitingApproval')
-  if (pending.length === 0)
+  const asked = questions.filter(({ isDenied }) => !isDenied)
+  for (const { id, review } of asked)
+    print([
+      ...review,
+      '',
+      `  tributary site approve ${id}${folder}`,
+      `  tributary site deny ${id}${folder}`,
+      '',
+    ])
+  if (pending.length + asked.length === 0)
     print([`No campaign awaits approval. The site is ${connection}.`, ...campaigns.map(formatCampaignState)])
   for (const { id, review = [], summary, alone } of pending) {
     if (summary) await printSummary(summary)
@@ -125,10 +139,10 @@ export async function decideCampaign(
   const covered = status.campaigns
     .flatMap((each) => [each, { ...each, ...each.alone }])
     .filter((each) => each.id === id)
-  const review = (covered[0] ?? earlier)?.review
+  const review = (covered[0] ?? status.questions?.find((each) => each.id === id) ?? earlier)?.review
   if (!review)
     throw new Error(
-      `no campaign has the ID ${id}; it may have changed or ended, so run tributary site pending again`,
+      `no campaign or version has the ID ${id}; it may have changed or ended, so run tributary site pending again`,
     )
   if (!isApproved) for (const { uid } of covered) await writeFileDurably(getDenialMark(paths, uid), '')
   await writeDecision(paths, id, {

@@ -3,6 +3,7 @@ import { Document, isMap, isScalar, isSeq, visit } from 'yaml'
 import type { Dependencies } from '#edge-agent/actions/context.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { readRecord } from '#util/files/records.ts'
+import { followProfile } from '../collection/profile-file.ts'
 import { type DescribeFlags, parseDatasets } from '../commands/flags.ts'
 import { escapeText } from '../log.ts'
 import { readPolicy } from '../policy.ts'
@@ -31,7 +32,8 @@ export async function describeSite(
   const joined = await readSources(paths)
   const site = flags.name ?? (await readRecord(paths.identity, SiteIdentity))?.name
   const file = flags.policy ?? joined?.policy
-  const policy = await readPolicy(file, { ...joined?.datasets, ...parseDatasets(flags.dataset) })
+  const profile = joined?.profile && (await followProfile(joined.profile, paths)())
+  const policy = await readPolicy(file, { ...joined?.datasets, ...parseDatasets(flags.dataset) }, profile)
   if (site === undefined || policy.datasets.size === 0)
     throw new Error(
       `${paths.root} names no site with data sets; pass the --state-folder of tributary join, or the same --name, --dataset and --policy`,
@@ -42,6 +44,7 @@ export async function describeSite(
   let isCautious = false
   for (const [name, dataset] of policy.datasets)
     try {
+      if (dataset.sensor) throw new Error("it is a sensor's readings, and the profile lists their columns")
       const described = await describeDataset(name, dataset, flags.group)
       datasets.push(described.description)
       isCautious ||= described.isCautious

@@ -1,16 +1,18 @@
-// Remembers the policy and the data sets of `tributary join`, so that `describe` cannot overlook the policy.
+// Remembers the policy, the profile and the data sets of `tributary join`, so that `describe` cannot overlook the policy.
 import { rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { isDeepStrictEqual } from 'node:util'
 import * as z from 'zod'
+import { digestValue } from '#federation/sites/documents.ts'
 import { formatVersion } from '#util/files/format-version.ts'
 import { readRecord, writeRecord } from '#util/files/records.ts'
+import { ProfileSource } from '../collection/profile-file.ts'
 import type { SitePaths } from '../state.ts'
 
 const Sources = z.object({
   formatVersion,
   policy: z.string().optional(),
   datasets: z.record(z.string(), z.string()),
+  profile: ProfileSource.optional(),
 })
 type Sources = z.infer<typeof Sources>
 
@@ -24,8 +26,14 @@ export async function saveSources(
   paths: SitePaths,
   policy: string | undefined,
   datasets: Sources['datasets'],
+  profile?: ProfileSource,
 ): Promise<void> {
-  const sources = { formatVersion: 1, ...(policy !== undefined && { policy: resolve(policy) }), datasets }
-  if (isDeepStrictEqual(sources, await readSources(paths).catch(() => undefined))) return
+  const sources = {
+    formatVersion: 1,
+    ...(policy !== undefined && { policy: resolve(policy) }),
+    datasets,
+    profile,
+  }
+  if (digestValue(sources) === digestValue(await readSources(paths).catch(() => undefined))) return
   await writeRecord(getPath(paths), sources).catch(() => rm(getPath(paths), { force: true }))
 }

@@ -15,10 +15,10 @@ import { SerialQueue } from '#util/serial-queue.ts'
 import type { SitePolicy } from '../policy.ts'
 import { Refusal } from '../refusal.ts'
 import type { SiteAccount } from './account.ts'
-import { locateDataset } from './dataset.ts'
 import { getDecisionId, readDecision, getDenialMark } from './decisions.ts'
 import { describeCampaign } from './describe.ts'
 import type { ReviewFacts } from './facts.ts'
+import { findLogName, locateWithLog, withLogMinimum } from './label-log.ts'
 import { type ReviewContext, type ReviewedModel, reviewModel } from './model.ts'
 import { getUnit } from './own-settings.ts'
 import { type Proposal, readProposal } from './proposal.ts'
@@ -99,8 +99,14 @@ export class CampaignJudge {
   ): Promise<SiteVerdict> {
     const { account } = this.#context
     const asked = getProposal(assignment)
-    const { dataset, trainer } = checkRules(policy, asked)
-    const files = await locateDataset(dataset, asked)
+    const { dataset: ofSamples, trainer } = checkRules(policy, asked)
+    const name = findLogName(asked.data)
+    const log =
+      name === undefined
+        ? undefined
+        : { name, policy: checkRules(policy, { ...asked, dataset: name }).dataset }
+    const dataset = withLogMinimum(ofSamples, log)
+    const files = await locateWithLog(dataset, log, asked)
     const unit = getUnit(dataset, asked.rows?.groupBy)
     const proposal = { ...asked, data: { ...asked.data, ...files.own }, unit }
     account.check(proposal, dataset)
@@ -108,7 +114,7 @@ export class CampaignJudge {
     const model = needsModel ? this.#getModel(proposal, offer) : undefined
     if (!offer || (needsModel && !model)) return { state: 'Checking' }
     const budget = account.describe(proposal.dataset, dataset, proposal)
-    const facts = { proposal, policy, dataset, files, model, trainer, budget }
+    const facts = { proposal, policy, dataset, files, log, model, trainer, budget }
     const question = await this.#ask(assignment, facts)
     return { ...question, ...(await this.#decide(question.id, facts)) }
   }
@@ -118,11 +124,15 @@ export class CampaignJudge {
     assignment: SiteAssignment,
     facts: ReviewFacts,
   ): Promise<Pick<SiteVerdict, 'review' | 'alone'> & { id: string }> {
-    const { policy, model, dataset } = facts
+    const { policy, model, dataset, log } = facts
     const isDecided = async (id: string) => (await readDecision(this.#context.paths, id)) !== undefined
     const toQuestion = async (approval: SitePolicy['approval']) => {
       const getId = (purpose: string | undefined): string =>
-        getDecisionId({ ...assignment, purpose }, { model: model?.digest, dataset }, { approval })
+        getDecisionId(
+          { ...assignment, purpose },
+          { model: model?.digest, dataset, log: log?.policy },
+          { approval },
+        )
       const id = getId(assignment.purpose)
       const without = getId(undefined)
       // An owner who has decided without a purpose, as under release 0.4.0, has not relied on one.

@@ -53,6 +53,7 @@ const USES: Uses = {
   inferableColumns: none,
   labelClasses: none,
   labelLimits: none,
+  // The log is checked as a data set of its own; see label-log.ts.
   labelsFrom: none,
   maximumBytes: none,
   maximumRows: none,

@@ -10,17 +10,26 @@ import { checkColumns } from './columns.ts'
 import { type LocalFiles, locateFiles } from './files.ts'
 import { addOwnSettings, checkOwnSettings, omitOwnSettings } from './own-settings.ts'
 import { type Proposal, parseSettings } from './proposal.ts'
+import { getSensorSettings, omitLayout } from './readings.ts'
 
 export interface LocalDataset extends LocalFiles {
   /** The JSON that a training pod gets. */
   readonly configuration: string
-  /** The center's settings that the policy's `rename`, `convert`, `missing` and `csv` have changed. */
+  /** The center's settings that the policy's `rename`, `convert`, `missing` and `csv`, or the profile, have changed. */
   readonly own?: Terms['data']
+  /** Set if the labels come from another data set. */
+  readonly log?: LocalFiles & { readonly name: string }
 }
 
-type Reading = Pick<Terms, 'dataset' | 'data' | 'trainer'> & Partial<Pick<Proposal, 'rows'>>
+export interface Reading
+  extends Pick<Terms, 'dataset' | 'data' | 'trainer'>, Partial<Pick<Proposal, 'rows'>> {
+  /** Only the labels are read from this data set. */
+  readonly isLog?: true
+  /** The labels are read from another data set. */
+  readonly hasLog?: true
+}
 
-const PATH_FIELDS = ['path', 'files', 'onlyFiles', 'labelsFrom', 'collected', 'frames']
+const PATH_FIELDS = ['path', 'files', 'onlyFiles', 'labelsFrom', 'frames']
 const Labels = z
   .looseObject({
     type: z.string(),
@@ -52,6 +61,7 @@ export async function locateDataset(policy: DatasetPolicy, reading: Reading): Pr
     throw new Refusal(
       `labels of type ${labels.type} need datasets.${dataset}.labels in the site's policy, which names their ${field}`,
     )
+  const ofSensor = getSensorSettings(policy, reading)
   const found = await openFiles(policy, { dataset, data, trainer })
   const media = labels && {
     files: found.files,
@@ -59,6 +69,7 @@ export async function locateDataset(policy: DatasetPolicy, reading: Reading): Pr
   }
   const configuration = {
     ...data,
+    ...ofSensor,
     path: found.path,
     onlyFiles: found.onlyFiles,
     ...media,
@@ -66,14 +77,19 @@ export async function locateDataset(policy: DatasetPolicy, reading: Reading): Pr
   }
   // A registered trainer reads the files in its own way.
   if (trainer !== undefined) return { ...found, configuration: JSON.stringify(configuration) }
-  const own = applyPolicy(policy, reading, parseSettings(DatasetConfiguration, configuration))
+  const own = {
+    ...ofSensor,
+    ...applyPolicy(policy, reading, parseSettings(DatasetConfiguration, configuration)),
+  }
   // Together, the two lists of columns or markers may be too long.
   parseSettings(DatasetConfiguration, { ...configuration, ...own })
   return { ...found, own, configuration: JSON.stringify({ ...configuration, ...own }) }
 }
 
-function applyPolicy(policy: DatasetPolicy, { dataset, rows }: Reading, settings: DatasetConfiguration) {
-  const center = omitOwnSettings(policy, settings)
+function applyPolicy(policy: DatasetPolicy, reading: Reading, settings: DatasetConfiguration) {
+  const { dataset, rows, isLog, hasLog } = reading
+  const read = { ...settings, ...(isLog && { featureColumns: [] }), ...(hasLog && { labelColumns: [] }) }
+  const center = omitOwnSettings(policy, policy.sensor ? omitLayout(dataset, read) : read)
   if (policy.columns)
     checkColumns(dataset, policy.columns, policy.longForm ? { ...center, longForm: undefined } : center)
   checkOwnSettings(dataset, policy, center, rows?.groupBy)

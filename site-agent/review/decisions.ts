@@ -25,17 +25,21 @@ export const DECISION_ID = /^[0-9a-f]{32}$/
  */
 export function getDecisionId(
   { namespace, uid, terms, purpose }: SiteAssignment,
-  local: { model: string | undefined; dataset: DatasetPolicy },
+  local: { model: string | undefined; dataset: DatasetPolicy; log?: DatasetPolicy | undefined },
   { approval }: Pick<SitePolicy, 'approval'>,
 ): string {
   const { bytesPerSecond: _up, downloadBytesPerSecond: _down, ...covered } = terms as Terms
-  const { path, files, labels } = local.dataset
-  // Without such settings, the ID must stay that of release 0.4.0.
-  const place = [path, files, labels, ...Object.entries(getReaderSettings(local.dataset))]
+  const place = [...listPlace(local.dataset), ...(local.log ? [{ log: listPlace(local.log) }] : [])]
   const scope = approval === 'EachCampaign' ? uid : ''
   return digestHex(
     digestValue([namespace, scope, covered, local.model, ...place, ...(purpose ? [{ purpose }] : [])]),
   ).slice(0, 32)
+}
+
+/** Without settings for the readers or a sensor, the ID must stay that of release 0.4.0. */
+function listPlace(dataset: DatasetPolicy): unknown[] {
+  const { path, files, labels, sensor } = dataset
+  return [path, files, labels, ...Object.entries(getReaderSettings(dataset)), ...(sensor ? [{ sensor }] : [])]
 }
 
 export function readDecision({ decisions }: SitePaths, id: string): Promise<SiteDecision | undefined> {

@@ -20,7 +20,7 @@ export function describeCampaign(facts: ReviewFacts): string[] {
       `${namespace}/${name}: ${formatActivities(proposal)}, at most ${proposal.rounds} ${proposal.rounds === 1 ? 'round' : 'rounds'}`,
     ],
     Purpose: [proposal.purpose && `according to the center: ${quotePurpose(proposal.purpose)}`],
-    'Data set': [`${proposal.dataset} at ${describePlace(files, dataset)}`],
+    'Data set': [`${proposal.dataset} at ${describePlace(files, dataset)}`, ...describeSources(facts)],
     Reads: trainer
       ? [`whatever this command reads: ${JSON.stringify(trainer.command)}`]
       : describeReading(proposal),
@@ -32,6 +32,17 @@ export function describeCampaign(facts: ReviewFacts): string[] {
     Privacy: [...describeHistograms(proposal), ...describePrivacy(proposal), ...describeMinimum(facts)],
     ...describeConsequences(facts),
   })
+}
+
+/** What the owner cannot tell from the data set's path. */
+export function describeSources({ dataset, files, log }: ReviewFacts): Lines {
+  return [
+    log &&
+      files.log &&
+      `Its labels come from your data set ${log.name}, at ${describePlace(files.log, log.policy)}`,
+    (dataset.sensor ?? log?.policy.sensor) &&
+      'This data is live. Your decision also covers readings that have not arrived yet, and the difference between two rounds can show the few that arrived in between.',
+  ]
 }
 
 /** A run of spaces could make a terminal wrap the text into a line that looks like the site's own. */

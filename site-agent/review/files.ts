@@ -19,7 +19,10 @@ export interface LocalFiles {
 export async function locateFiles({
   path,
   files,
-}: Pick<DatasetPolicy, 'path' | 'files'>): Promise<LocalFiles> {
+  sensor,
+}: Pick<DatasetPolicy, 'path' | 'files' | 'sensor'>): Promise<LocalFiles> {
+  // The database appears with the first reading, and the reader waits for that.
+  if (sensor) return { dir: dirname(path), path, files: undefined }
   const { root, pattern } = splitPath({ path })
   if (WILDCARD.test(pattern)) return intersect(await realpath(root), pattern, files)
   const real = await realpath(path)

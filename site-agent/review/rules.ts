@@ -3,6 +3,7 @@ import { getPlanType } from '#federation/campaign-types.ts'
 import { isPrivate } from '#federation/coordinator/plan/protection.ts'
 import { getStatisticsRequest, parseStatisticsRequest } from '#federation/coordinator/plan/task.ts'
 import { readEvaluationSettings } from '#federation/metrics/settings.ts'
+import { qualifiedName } from '#federation/model-name.ts'
 import { areSameColumns } from '#federation/privacy/unit.ts'
 import { DEFAULT_MIN_CELL_COUNT } from '#federation/statistics/suppress.ts'
 import {
@@ -48,6 +49,11 @@ export function checkRules(
   if (proposal.trainer !== undefined && !trainer?.datasets.includes(proposal.dataset))
     throw new Refusal(`the site has no trainer ${proposal.trainer} for data set ${proposal.dataset}`)
   if (proposal.isEvaluator) checkEvaluator(dataset, proposal)
+  const { handover, model = '', plan } = proposal
+  if (handover && policy.guarded?.includes(qualifiedName({ namespace: plan.namespace, name: model })))
+    throw new Refusal(
+      "the site's owner accepts each version of this model by its digest, so the site serves no personalized one",
+    )
   const missing = growsTrees(proposal)
     ? findMissingForTrees(dataset, proposal)
     : (findMissingUnit(dataset, proposal) ??

@@ -13,6 +13,7 @@ import {
   type Lines,
   describeConsequences,
   describeMinimum,
+  describeSources,
   formatSections,
   MASKED_TREES,
   quotePurpose,
@@ -47,6 +48,7 @@ export function summarizeCampaign(facts: ReviewFacts): {
     ],
     Reads: [
       `Your data set ${proposal.dataset}, at ${describePlace(files, dataset)}`,
+      ...describeSources(facts),
       ...describeColumns(facts),
     ],
     Leaves: describeResults(facts),

@@ -4,6 +4,8 @@ import { digestValue } from '#federation/sites/documents.ts'
 import type { SiteCampaign } from '#federation/wire/generated/tributary.ts'
 import { listGraphBlobs } from '#federation/wire/graphs.ts'
 import type { PreflightRequest } from '#federation/wire/reports/preflight.ts'
+import type { CollectorPlan } from '../collection/profile.ts'
+import type { AgentRules } from '../collection/rules.ts'
 import { describeTopics } from '../disclosure/topics.ts'
 import type { SiteWording } from '../disclosure/wording.ts'
 import type { SiteConnection } from '../link/endpoint.ts'
@@ -33,7 +35,16 @@ export interface TrainingJob {
     | undefined
 }
 
-export type SiteJob = { readonly wording: SiteWording } & (
+export interface CollectingJob {
+  readonly kind: 'collect'
+  readonly plan: CollectorPlan
+  readonly secretsFolder: string | undefined
+}
+
+/** The other jobs talk to the hub. */
+export type SiteJob = CollectingJob | HubJob
+
+export type HubJob = { readonly wording: SiteWording } & (
   | TrainingJob
   | { readonly kind: 'serve'; readonly flags: ServingFlags }
   | { readonly kind: 'probe'; readonly files: LocalDataset; readonly request: PreflightRequest }
@@ -52,10 +63,14 @@ export interface SiteWork extends SiteConnection {
   readonly exitFile: string
   /** Stands for a pod's UID, so that work that has crashed is tried again after a restart of the site. */
   readonly run: string
+  /** Only for the agent of a site with a profile. Later messages replace them, so that it need not restart. */
+  readonly rules?: AgentRules | undefined
 }
 
 export function toWording({ messages }: SitePolicy, { root }: SitePaths, files?: LocalDataset): SiteWording {
-  const ofData = files ? [files.path, files.dir, files.files ?? basename(files.path)] : []
+  const ofData = [files, files?.log].flatMap((each) =>
+    each ? [each.path, each.dir, each.files ?? basename(each.path)] : [],
+  )
   return { messages, hidden: [root, ...ofData], topics: ['protocol'] }
 }
 
@@ -64,7 +79,7 @@ export function toTrainingJob(
   facts: ReviewFacts,
   offer: SiteCampaign | undefined,
   paths: SitePaths,
-): SiteJob | undefined {
+): HubJob | undefined {
   const { proposal, policy, dataset, files, trainer, model } = facts
   if (!offer?.isParticipant) return undefined
   const graphs = model &&

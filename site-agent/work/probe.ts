@@ -7,10 +7,10 @@ import { truncate } from '#util/text/shorten.ts'
 import { limitText } from '../disclosure/wording.ts'
 import type { SitePolicy } from '../policy.ts'
 import { Refusal } from '../refusal.ts'
-import { locateDataset } from '../review/dataset.ts'
+import { findLogName, locateWithLog } from '../review/label-log.ts'
 import { findDatasetPolicy } from '../review/rules.ts'
 import type { SitePaths } from '../state.ts'
-import { type SiteJob, toWording } from './jobs.ts'
+import { type HubJob, toWording } from './jobs.ts'
 
 type ProbeRefusal = { refusal: string; isMissing: boolean }
 
@@ -18,13 +18,17 @@ export async function toProbeJob(
   probe: SiteProbe,
   policy: SitePolicy,
   paths: SitePaths,
-): Promise<SiteJob | ProbeRefusal> {
+): Promise<HubJob | ProbeRefusal> {
   try {
     const dataset = findDatasetPolicy(policy, probe.dataset, ['Preflight'])
-    const files = await locateDataset(dataset, probe)
+    const name = findLogName(probe.data)
+    const log =
+      name === undefined ? undefined : { name, policy: findDatasetPolicy(policy, name, ['Preflight']) }
+    const files = await locateWithLog(dataset, log, probe)
     // Whether the samples fit is an answer about the data, and it has no noise.
-    const isProtected =
-      (dataset.budget ?? dataset.person) !== undefined || Object.keys(dataset.require).length > 0
+    const isProtected = [dataset, log?.policy ?? dataset].some(
+      ({ budget, person, require }) => (budget ?? person) !== undefined || Object.keys(require).length > 0,
+    )
     if (isProtected && probe.request.depth === 'Samples')
       return {
         refusal: "the site's policy protects the data set, so preflight may not read its samples",
@@ -40,7 +44,7 @@ export async function toProbeJob(
 
 export function toProbeAnswer(
   id: string,
-  job: SiteJob | ProbeRefusal,
+  job: HubJob | ProbeRefusal,
   exit: ProcessExit | undefined,
 ): SiteProbeAnswer | undefined {
   if ('refusal' in job) return { id, ...job }

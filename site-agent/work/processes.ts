@@ -1,5 +1,5 @@
 // Runs one child process for each job, and restarts it after a failure. A child ends when the site's process does.
-import { fork } from 'node:child_process'
+import { type ChildProcess, fork } from 'node:child_process'
 import { readFile, rm } from 'node:fs/promises'
 import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
@@ -13,6 +13,7 @@ import {
   type StartedProcess,
 } from '#util/process/container-process.ts'
 import { CHILD_ARGUMENT } from '#util/process/role.ts'
+import type { AgentRules } from '../collection/rules.ts'
 import type { SiteConnection } from '../link/endpoint.ts'
 import type { SiteJob, SiteWork } from './jobs.ts'
 
@@ -36,7 +37,10 @@ export class SiteProcesses {
   readonly #options: ProcessOptions
   readonly #children = new Map<string, Child>()
   readonly #runs = new Map<string, ContainerRun>()
-  readonly #activities = new Map<string, string>()
+  /** The last message of each child. */
+  readonly #messages = new Map<string, unknown>()
+  #rules: AgentRules | undefined
+  #agent: ChildProcess | undefined
   readonly #run = randomUUID()
 
   constructor(options: ProcessOptions) {
@@ -49,8 +53,15 @@ export class SiteProcesses {
     return run?.state === 'running' ? undefined : run?.ended
   }
 
-  getActivity(name: string): string | undefined {
-    return this.#activities.get(name)
+  /** What the job's process has last told its parent. An agent's or collector's state ends with its process. */
+  getMessage(name: string): unknown {
+    return this.#messages.get(name)
+  }
+
+  /** Call before the agent's job is first given. */
+  setRules(rules: AgentRules): void {
+    if (digestValue(rules) !== digestValue(this.#rules)) this.#agent?.send(rules, () => undefined)
+    this.#rules = rules
   }
 
   getJob(name: string): SiteJob | undefined {
@@ -67,7 +78,7 @@ export class SiteProcesses {
         await process.stop()
         this.#children.delete(name)
         this.#runs.delete(name)
-        this.#activities.delete(name)
+        this.#messages.delete(name)
       }),
     )
     for (const [name, job] of jobs) {
@@ -95,10 +106,13 @@ export class SiteProcesses {
     }).then(async (exitCode) => {
       const message = await readFile(exitFile, 'utf8').catch(() => '')
       await rm(exitFile).catch(() => undefined)
+      if (job.kind !== 'train') this.#messages.delete(name)
       return { exitCode, message }
     })
-    child.on('message', (text: string) => this.#activities.set(name, text))
-    child.send({ ...connection, job, exitFile, run: this.#run } satisfies SiteWork, () => undefined)
+    child.on('message', (message) => this.#messages.set(name, message))
+    if (job.kind === 'serve') this.#agent = child
+    const rules = job.kind === 'serve' ? this.#rules : undefined
+    child.send({ ...connection, job, exitFile, run: this.#run, rules } satisfies SiteWork, () => undefined)
     return { exited, kill: (signal) => void child.kill(signal) }
   }
 }

@@ -12,6 +12,7 @@ import { getErrorMessage } from '#util/errors.ts'
 import type { SitePaths } from '../state.ts'
 import { guardSiteWork } from './guard.ts'
 import type { TrainingJob } from './jobs.ts'
+import { tellParent } from './parent.ts'
 import { startRegisteredTrainer } from './trainer-command.ts'
 
 export async function trainAtSite(
@@ -54,9 +55,7 @@ export async function trainAtSite(
 /** Tells the parent what `tributary site status` should show. */
 function withActivity(execute: ExecuteWork): ExecuteWork {
   return (work, key, signal) => {
-    const tell = (state: string): void => {
-      if (process.connected) process.send?.(`round ${work.value.round}, ${work.kind}: ${state}`)
-    }
+    const tell = (state: string): void => tellParent(`round ${work.value.round}, ${work.kind}: ${state}`)
     tell('running')
     const reply = execute(work, key, signal)
     reply.then(

@@ -1,15 +1,21 @@
-// A site's child process. It runs the code of a training pod, an agent or a probe, behind the site's endpoint.
+// A site's child process. It runs the code of a training pod, an agent or a probe behind the site's endpoint, or that of
+// a collector.
 import { once } from 'node:events'
 import { type Context, type Dependencies, softwareVersion } from '#edge-agent/actions/context.ts'
 import { returnUnusedMemory } from '#edge-agent/footprint.ts'
+import type { VersionGuard } from '#edge-agent/model-server/install/version-guard.ts'
 import { runAndExit } from '#edge-agent/shutdown.ts'
 import { peekDocument } from '#federation/sites/documents.ts'
 import { followFiles } from '#util/files/follow.ts'
 import { parsePublicKeys } from '#util/pem.ts'
 import { raiseOomScore } from '#util/process/oom-score.ts'
+import type { AgentRules } from '../collection/rules.ts'
 import { createSiteEndpoint } from '../link/endpoint.ts'
 import { createSiteLog } from '../log.ts'
 import type { SiteWork } from './jobs.ts'
+import { AGENT_SOCKET, tellParentEvery } from './parent.ts'
+
+const VERSIONS_MS = 1_000
 
 export async function runSiteWorker(dependencies: Dependencies): Promise<never> {
   const [work] = (await once(process, 'message')) as [SiteWork]
@@ -34,10 +40,20 @@ function parseTrust(text: string) {
   return { ...trust, keys: parsePublicKeys(trust.signingKeys) }
 }
 
+async function startGuard(rules: AgentRules): Promise<VersionGuard> {
+  const guard = new (await import('./model-guard.ts')).ModelGuard(rules, AGENT_SOCKET)
+  // Node.js keeps the messages that have arrived while there was no listener.
+  process.on('message', (next: AgentRules) => guard.setRules(next))
+  tellParentEvery(VERSIONS_MS, () => guard.report())
+  return guard
+}
+
 async function runJob(work: SiteWork, context: Context): Promise<unknown> {
   const { job, paths, run: pod } = work
   const { log, entry, random, now } = context
   const { signal } = context.shutdown
+  if (job.kind === 'collect' || work.rules) process.chdir(paths.root)
+  if (job.kind === 'collect') return await (await import('./collect.ts')).collectAtSite(job, work, context)
   const trust = await followFiles({
     what: "the center's keys",
     paths: [paths.trust],
@@ -56,7 +72,14 @@ async function runJob(work: SiteWork, context: Context): Promise<unknown> {
   const shared = { hub, pod, threadEntry: entry, softwareVersion, log, random, signal }
   if (job.kind === 'serve') {
     const { runAgent } = await import('#edge-agent/fetcher/single-process.ts')
-    return await runAgent({ ...shared, ...job.flags, stateFolder: paths.agent, keys: () => trust.get().keys })
+    const guard = work.rules && (await startGuard(work.rules))
+    return await runAgent({
+      ...shared,
+      ...job.flags,
+      guard,
+      stateFolder: paths.agent,
+      keys: () => trust.get().keys,
+    })
   }
   raiseOomScore()
   const { dir: dataFolder, configuration: dataset } = job.files

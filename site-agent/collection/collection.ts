@@ -1,0 +1,109 @@
+// Plans the collector and the agent's rules from the owner's profile, the orders and the owner's decisions. It needs
+// only what is on disk, so it goes on without the center.
+import { qualifiedName } from '#federation/model-name.ts'
+import type { Orders } from '#federation/sites/documents.ts'
+import { ModelFacts } from '#federation/sites/model-facts.ts'
+import type { CollectorReport } from '#federation/wire/generated/tributary.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { memoize } from '#util/memoize.ts'
+import type { SitePolicy } from '../policy.ts'
+import { Refusal } from '../refusal.ts'
+import type { Question, SitePaths } from '../state.ts'
+import { type ModelVerdict, judgeModel } from './acceptance.ts'
+import { listCollectorProblems, listCounts } from './counts.ts'
+import type { CollectorPlan, SiteProfile } from './profile.ts'
+import type { AgentRules, ServedVersions } from './rules.ts'
+
+export interface CollectionInput {
+  readonly profile: SiteProfile
+  readonly policy: Pick<SitePolicy, 'acceptance'>
+  readonly orders: Orders | undefined
+  /** Both are absent until their process has reported. */
+  readonly served: ServedVersions | undefined
+  readonly report: CollectorReport | undefined
+  /** Why the collector's process is not running. */
+  readonly crash: string | undefined
+}
+
+export interface CollectionState {
+  readonly plan: CollectorPlan
+  readonly rules: AgentRules
+  /** An error or texts, by the reason that the center gets. */
+  readonly problems: ReadonlyMap<string, unknown>
+  readonly questions: readonly Question[]
+  /** For the owner's status and log. */
+  readonly notes: readonly string[]
+  /** They change all the time, so they are not logged. */
+  readonly counts: readonly string[]
+}
+
+const CENTER_OUTDATED = new Refusal(
+  "the center's release is older than 0.6.0, so it offers no campaign on the site's sensors and describes no model for its actuators; the site only collects until the center is upgraded",
+)
+const AWAITING = new Refusal(
+  "the site's owner has not accepted a model's version or change for the actuators",
+)
+
+const readOffers = memoize(
+  ({ models = [] }: Orders) =>
+    new Map(models.map((model) => [qualifiedName(model), ModelFacts.safeParse(model.facts).data])),
+)
+
+export async function planCollection(paths: SitePaths, input: CollectionInput): Promise<CollectionState> {
+  const { profile, orders, report, crash } = input
+  const models = await Promise.all(profile.models.map((name) => judge(paths, name, input)))
+  const known = models.flatMap(({ name, facts }) => (facts ? [[name, facts] as const] : []))
+  const { mismatches, ...plan } = profile.plan(new Map(known))
+  const questions = models.flatMap(({ question }) => question ?? [])
+  const failures = [
+    ...(crash === undefined ? [] : [crash]),
+    ...models.flatMap(({ model, facts, state }) => (facts ? [] : `model ${model} ${state}`)),
+    ...mismatches,
+    ...(report ? listCollectorProblems(report) : []),
+  ]
+  return {
+    plan,
+    rules: {
+      commanding: Object.fromEntries(models.map(({ model, rule }) => [model, rule])),
+      assigned: (orders?.models ?? []).map(({ uid }) => uid),
+    },
+    problems: new Map<string, unknown>([
+      ['CenterOutdated', orders && !orders.models && CENTER_OUTDATED],
+      ['AwaitingAcceptance', questions.length > 0 && AWAITING],
+      ['CollectorFailing', failures.length > 0 && failures],
+    ]),
+    questions,
+    notes: [
+      ...profile.warnings.map((warning) => `warning: profile ${profile.name}: ${warning}`),
+      ...models.flatMap(({ model, facts, state }) => (facts ? `model ${model} ${state}` : [])),
+    ],
+    counts: report ? listCounts(report) : crash ? [] : ['the collector is starting'],
+  }
+}
+
+/** Never rejects. */
+async function judge(
+  paths: SitePaths,
+  name: string,
+  { profile: { namespace }, policy, orders, served }: CollectionInput,
+): Promise<ModelVerdict & { name: string; model: string }> {
+  const model = qualifiedName({ namespace, name })
+  const offers = orders && readOffers(orders)
+  const needsAcceptance = policy.acceptance === 'EachVersion'
+  const refuse = (state: string) => ({ name, model, rule: needsAcceptance ? { digests: [] } : {}, state })
+  try {
+    const situation = { model, offered: offers?.get(model), served: served?.[model], needsAcceptance }
+    const verdict = await judgeModel(paths, situation)
+    if (verdict) return { name, model, ...verdict }
+  } catch (error) {
+    return refuse(
+      `may not command, because the record of your acceptances is unusable: ${getErrorMessage(error)}`,
+    )
+  }
+  if (offers?.has(model)) return refuse('has a description that this release cannot read; upgrade the site')
+  return refuse(
+    orders?.models
+      ? 'is not served here; ask the center to select this site in the serving of that EdgeModel, with includeSites'
+      : 'is not known until the center has described it',
+  )
+}

@@ -1,0 +1,69 @@
+// Which versions may command the owner's actuators. The site sends these rules to its agent, which enforces them and
+// reports what it serves. Pure.
+import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
+import type { ModelFacts } from '#federation/sites/model-facts.ts'
+
+/** What gives a prediction its meaning. The owner's thresholds and payloads rely on it. */
+export type ModelShape = Pick<ModelFacts, 'columns' | 'window' | 'classes' | 'output'>
+
+export interface CommandRule {
+  /** Absent while no version may command. */
+  readonly shape?: ModelShape | undefined
+  /**
+   * Set if the owner must accept each version. The first is the one accepted last, and the only one that the agent may
+   * switch to. A second one commands until that switch.
+   */
+  readonly digests?: readonly string[] | undefined
+}
+
+/** Models have their qualified names. */
+export interface AgentRules {
+  readonly commanding: Readonly<Record<string, CommandRule>>
+  /** The UIDs of the models that the orders assign. The hub alone cannot remove them, as it would at a revocation. */
+  readonly assigned: readonly string[]
+}
+
+export type VersionSummary = Pick<
+  ModelVersionManifest,
+  'version' | 'created' | 'metrics' | 'participants'
+> & {
+  readonly digest: string
+}
+
+export interface ActiveVersion extends VersionSummary {
+  /** As the model file declares it. A part that it does not declare is empty. */
+  readonly declared: Pick<ModelShape, 'columns' | 'classes'> & { readonly rows: number }
+  readonly isPersonalized: boolean
+}
+
+export type ServedVersions = Readonly<
+  Record<
+    string,
+    { readonly active?: ActiveVersion | undefined; readonly waiting?: VersionSummary | undefined }
+  >
+>
+
+export type Objection = 'NoShape' | 'OtherShape' | 'NotAccepted' | 'Personalized'
+
+export function findObjection({ shape, digests }: CommandRule, active: ActiveVersion): Objection | undefined {
+  if (!shape) return 'NoShape'
+  if (!fitsShape(active.declared, shape)) return 'OtherShape'
+  if (digests && !digests.includes(active.digest)) return 'NotAccepted'
+  return digests && active.isPersonalized ? 'Personalized' : undefined
+}
+
+/** The orders and the model file arrive separately, so either can be the first to show a change. */
+function fitsShape({ columns, rows, classes }: ActiveVersion['declared'], shape: ModelShape): boolean {
+  const fitsInput =
+    columns.length === 0 ||
+    (areSame(columns.toSorted(), shape.columns.toSorted()) && rows === (shape.window?.rows ?? 1))
+  return fitsInput && (classes.length === 0 || shape.classes.length === 0 || areSame(classes, shape.classes))
+}
+
+const areSame = (one: readonly string[], other: readonly string[]): boolean =>
+  one.length === other.length && one.every((name, index) => name === other[index])
+
+/** Whether the accepted version stays in place of `next`, or in place of any other if that is undefined. */
+export function isHeld({ digests = [] }: CommandRule, installed: string, next: string | undefined): boolean {
+  return digests.includes(installed) && next !== installed && next !== digests[0]
+}

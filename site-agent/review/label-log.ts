@@ -1,0 +1,87 @@
+// The table from which `outputs.later` takes the labels. It is a second data set of the policy, with rules of its own.
+import { basename } from 'node:path'
+import * as z from 'zod'
+import { DatasetConfiguration } from '#data-readers/configuration.ts'
+import type { Terms } from '#federation/sites/documents.ts'
+import type { DatasetPolicy } from '../policy.ts'
+import { Refusal } from '../refusal.ts'
+import { type LocalDataset, type Reading, locateDataset } from './dataset.ts'
+import { parseSettings } from './proposal.ts'
+
+export interface LabelLog {
+  readonly name: string
+  readonly policy: DatasetPolicy
+}
+
+/** Unknown keys stay, so that the reader's schema rejects them. */
+const Request = z.looseObject({
+  dataset: z.string().max(253).optional(),
+  table: z.record(z.string(), z.unknown()).optional(),
+  label: z.string().optional(),
+})
+
+/** Returns undefined if the samples have their own labels. */
+export function findLogName({ labelsFrom }: Terms['data']): string | undefined {
+  if (labelsFrom === undefined) return undefined
+  const { dataset, ...others } = parseSettings(Request, labelsFrom)
+  if (dataset !== undefined && !('file' in others)) return dataset
+  throw new Refusal(
+    "outputs.later needs a center of release 0.6.0 or later, which names the labels' data set",
+  )
+}
+
+/** Like `locateDataset`, with the labels from `log`. */
+export async function locateWithLog(
+  policy: DatasetPolicy,
+  log: LabelLog | undefined,
+  reading: Reading,
+): Promise<LocalDataset> {
+  if (!log) return await locateDataset(policy, reading)
+  checkLog(log, reading)
+  const { labelsFrom: asked, ...data } = reading.data
+  const { dataset: _name, table, ...timing } = parseSettings(Request, asked)
+  const { log: coverage, ...layout } = table ?? {
+    collected: true,
+    stepSeconds: log.policy.sensor?.layout.stepSeconds,
+  }
+  const { labelColumns } = data
+  const ofLabels = timing.label === undefined ? { labelColumns } : { labelColumns: [], unlabeled: true }
+  const found = await locateDataset(log.policy, {
+    dataset: log.name,
+    data: { ...layout, ...ofLabels },
+    isLog: true,
+  })
+  const samples = await locateDataset(policy, { ...reading, data, hasLog: true })
+  const {
+    labelColumns: _labels,
+    unlabeled: _none,
+    reread: _again,
+    calendar: _calendar,
+    minCellCount: _floor,
+    ...own
+  } = JSON.parse(found.configuration) as Terms['data']
+  const source =
+    policy.sensor && log.policy.sensor ? { file: basename(found.path) } : { table: { ...own, log: coverage } }
+  const labelsFrom = { ...timing, ...source, minRows: log.policy.require.minCount }
+  const configuration = { ...(JSON.parse(samples.configuration) as object), labelsFrom }
+  parseSettings(DatasetConfiguration, configuration)
+  return { ...samples, configuration: JSON.stringify(configuration), log: { ...found, name: log.name } }
+}
+
+function checkLog({ name, policy }: LabelLog, { data, rows, trainer }: Reading): void {
+  const problem = [
+    trainer !== undefined && 'a trainer reads only one data set',
+    'labels' in data && 'images and recordings have labels of their own',
+    rows && 'no Rows guarantee covers it, because one of its rows labels many samples',
+    policy.person && 'its policy names a person, and the site cannot count the people in a log',
+  ].find(Boolean)
+  if (problem) throw new Refusal(`the labels cannot come from data set ${name}: ${problem}`)
+}
+
+/** The stricter of the two minimum counts applies to the samples, because each of them has a label from the log. */
+export function withLogMinimum(dataset: DatasetPolicy, log: LabelLog | undefined): DatasetPolicy {
+  const { minCount = 0 } = log?.policy.require ?? {}
+  return minCount > (dataset.require.minCount ?? 0)
+    ? { ...dataset, require: { ...dataset.require, minCount } }
+    : dataset
+}

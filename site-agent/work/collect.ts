@@ -1,0 +1,39 @@
+// Runs the collector of a node for the owner's profile. It has no way to the hub: its reports go to the parent.
+import { mkdir } from 'node:fs/promises'
+import { type Context, softwareVersion } from '#edge-agent/actions/context.ts'
+import { parseCollectorConfig } from '#edge-agent/collector/configuration.ts'
+import { runCollector } from '#edge-agent/collector/start.ts'
+import { withExclusiveDir } from '#edge-agent/state-dir/exclusive.ts'
+import { getPublicKey } from '#federation/privacy/masking/keys.ts'
+import type { CollectingJob, SiteWork } from './jobs.ts'
+import { AGENT_SOCKET, tellParentEvery } from './parent.ts'
+
+const REPORT_MS = 5_000
+
+export async function collectAtSite(
+  { plan, secretsFolder = '' }: CollectingJob,
+  { identity, paths }: SiteWork,
+  { entry, log, now, random, shutdown: { signal } }: Context,
+): Promise<never> {
+  await mkdir(paths.readings, { recursive: true })
+  return await withExclusiveDir(paths.readings, { log, signal, now }, () =>
+    runCollector({
+      configuration: parseCollectorConfig(plan.configuration),
+      learned: new Map(plan.learned),
+      // Client IDs derive from it, and must outlast an edit of the profile for the broker to keep the session.
+      profile: getPublicKey('Ed25519', identity.secret),
+      node: identity.name,
+      agent: `unix:${AGENT_SOCKET}`,
+      readingsFolder: paths.readings,
+      certificatesFolder: paths.certificates,
+      secretsFolder,
+      startReporting: ({ report }) => tellParentEvery(REPORT_MS, report),
+      threadEntry: entry,
+      softwareVersion,
+      log,
+      now,
+      random,
+      signal,
+    }),
+  )
+}
