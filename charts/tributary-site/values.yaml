@@ -8,12 +8,16 @@ name: ""
 labels: {}
 namespaces: [default]
 # Data sets by name, such as `scans: {claim: scans, path: 2026/scans.csv}`. Each PersistentVolumeClaim is mounted
-# read-only. Without a path, the whole volume is the data set.
+# read-only. Without a path, the whole volume is the data set. Instead of a claim, `hostPath` names a directory on the
+# node. The pod then needs a namespace with the `privileged` Pod Security level, and a nodeSelector among several nodes.
 datasets: {}
+# The text of a DeviceProfile with the site's sensors and actuators (docs/guides/plants.md). Pass it with
+# `--set-file profile=FILE`. The pod mounts each Secret that it names, from the release's namespace.
+profile: ""
 # The content of the policy file (docs/guides/sites.md), in which approval defaults to Once.
 # Empty: each campaign needs approval.
 policy: {}
-# The volume with the site's key, decisions, budget, log and models. It outlives an uninstall.
+# The volume with the site's key, decisions, budget, log, models and readings. It outlives an uninstall.
 state:
   # An existing PersistentVolumeClaim. Empty: the chart creates one.
   claim: ""

@@ -2,7 +2,22 @@
 {{- $labels := dict "app.kubernetes.io/name" "tributary-site" "app.kubernetes.io/instance" .Release.Name | toJson }}
 {{- /* A pod cannot start if two of its volumes name the same claim. */}}
 {{- $volumes := dict }}
-{{- range .Values.datasets }}{{ $_ := set $volumes .claim (printf "data-%s" (sha256sum .claim | trunc 8)) }}{{ end }}
+{{- $directories := dict }}
+{{- range $key, $value := .Values.datasets }}
+{{- if eq (empty .claim) (empty .hostPath) }}{{ fail (printf "datasets.%s: set either claim or hostPath" $key) }}{{ end }}
+{{- with .claim }}{{ $_ := set $volumes . (printf "data-%s" (sha256sum . | trunc 8)) }}{{ end }}
+{{- with .hostPath }}{{ $_ := set $directories (clean .) (printf "host-%s" (sha256sum (clean .) | trunc 8)) }}{{ end }}
+{{- end }}
+{{- $profile := .Values.profile | default "" | fromYaml }}
+{{- if and .Values.profile (ne (toString $profile.kind) "DeviceProfile") }}
+{{- fail (printf "profile: %s; pass the file of a DeviceProfile with --set-file profile=FILE" ($profile.Error | default "its kind is not DeviceProfile")) }}
+{{- end }}
+{{- $secrets := dict }}
+{{- range concat (dig "spec" "sensors" nil $profile | default list) (dig "spec" "actuators" nil $profile | default list) }}
+{{- with dig "secretRef" "name" "" (.mqtt | default .opcua | default dict) }}
+{{- $_ := set $secrets (toString .) (printf "secret-%s" (sha256sum (toString .) | trunc 8)) }}
+{{- end }}
+{{- end }}
 {{- if hasKey $volumes .Values.state.claim }}{{ fail "state.claim must not be the claim of a data set" }}{{ end }}
 apiVersion: apps/v1
 kind: Deployment
@@ -14,7 +29,8 @@ spec:
   template:
     metadata:
       labels: {{ $labels }}
-      # A stricter policy must not wait for the kubelet to update its file.
+      # A stricter policy must not wait for the kubelet to update its file. A profile does wait, so that the running
+      # site can reject an invalid one and go on.
       annotations: { checksum/policy: {{ toJson .Values.policy | sha256sum | quote }} }
     spec:
       automountServiceAccountToken: false
@@ -42,9 +58,14 @@ spec:
             - {{ printf "--namespace=%v" . | quote }}
             {{- end }}
             {{- range $key, $value := .Values.datasets }}
-            - {{ printf "--dataset=%s=/data/%s/%s" $key $value.claim ($value.path | default "") | quote }}
+            {{- $root := $value.claim | empty | ternary (printf "/host%s" (clean (toString $value.hostPath))) (printf "/data/%s" (toString $value.claim)) }}
+            - {{ printf "--dataset=%s=%s/%s" $key $root ($value.path | default "") | quote }}
             {{- end }}
             - --policy=/policy/policy.yaml
+            {{- if .Values.profile }}
+            - --profile=/policy/profile.yaml
+            - --secrets-folder=/secrets
+            {{- end }}
             {{- if .Values.service }}
             - --host=0.0.0.0
             {{- end }}
@@ -53,6 +74,13 @@ spec:
             {{- with .Values.proxy }}
             - { name: HTTPS_PROXY, value: {{ quote . }} }
             {{- end }}
+          # `helm --wait` then returns only when the site has its key.
+          startupProbe:
+            exec: { command: [node, main.mjs, site, manifest] }
+            initialDelaySeconds: 5
+            periodSeconds: 3
+            timeoutSeconds: 30
+            failureThreshold: 100
           resources: {{ toJson .Values.resources }}
           securityContext:
             allowPrivilegeEscalation: false
@@ -65,6 +93,12 @@ spec:
             {{- range $claim, $volume := $volumes }}
             - { name: {{ $volume }}, mountPath: {{ printf "/data/%s" $claim | quote }}, readOnly: true }
             {{- end }}
+            {{- range $path, $volume := $directories }}
+            - { name: {{ $volume }}, mountPath: {{ printf "/host%s" $path | quote }}, readOnly: true }
+            {{- end }}
+            {{- range $secret, $volume := $secrets }}
+            - { name: {{ $volume }}, mountPath: {{ printf "/secrets/%s" $secret | quote }}, readOnly: true }
+            {{- end }}
       volumes:
         - { name: state, persistentVolumeClaim: { claimName: {{ .Values.state.claim | default (printf "%s-state" .Release.Name) | quote }} } }
         - { name: tmp, emptyDir: {} }
@@ -72,12 +106,22 @@ spec:
         {{- range $claim, $volume := $volumes }}
         - { name: {{ $volume }}, persistentVolumeClaim: { claimName: {{ quote $claim }}, readOnly: true } }
         {{- end }}
+        {{- range $path, $volume := $directories }}
+        - { name: {{ $volume }}, hostPath: { path: {{ quote $path }}, type: Directory } }
+        {{- end }}
+        {{- /* One missing Secret must not stop the other connections. The site's status names it. */}}
+        {{- range $secret, $volume := $secrets }}
+        - { name: {{ $volume }}, secret: { secretName: {{ quote $secret }}, optional: true } }
+        {{- end }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: {{ $name }}, labels: {{ $labels }} }
 data:
   policy.yaml: {{ .Values.policy | default (dict "approval" "EachCampaign") | toYaml | quote }}
+  {{- with .Values.profile }}
+  profile.yaml: {{ toJson . }}
+  {{- end }}
 {{- if not .Values.state.claim }}
 ---
 apiVersion: v1
