@@ -18,7 +18,7 @@ import type { SiteAccount } from './account.ts'
 import { getDecisionId, readDecision, getDenialMark } from './decisions.ts'
 import { describeCampaign } from './describe.ts'
 import type { ReviewFacts } from './facts.ts'
-import { findLogName, locateWithLog, withLogMinimum } from './label-log.ts'
+import { openDatasets } from './label-log.ts'
 import { type ReviewContext, type ReviewedModel, reviewModel } from './model.ts'
 import { getUnit } from './own-settings.ts'
 import { type Proposal, readProposal } from './proposal.ts'
@@ -99,14 +99,9 @@ export class CampaignJudge {
   ): Promise<SiteVerdict> {
     const { account } = this.#context
     const asked = getProposal(assignment)
-    const { dataset: ofSamples, trainer } = checkRules(policy, asked)
-    const name = findLogName(asked.data)
-    const log =
-      name === undefined
-        ? undefined
-        : { name, policy: checkRules(policy, { ...asked, dataset: name }).dataset }
-    const dataset = withLogMinimum(ofSamples, log)
-    const files = await locateWithLog(dataset, log, asked)
+    const { trainer } = checkRules(policy, asked)
+    const admit = (name: string) => checkRules(policy, { ...asked, dataset: name }).dataset
+    const { dataset, log, files } = await openDatasets(asked, admit)
     const unit = getUnit(dataset, asked.rows?.groupBy)
     const proposal = { ...asked, data: { ...asked.data, ...files.own }, unit }
     account.check(proposal, dataset)

@@ -20,8 +20,21 @@ const Request = z.looseObject({
   label: z.string().optional(),
 })
 
+/** @param admit returns a data set's policy, or throws a Refusal if the request breaks its rules */
+export async function openDatasets(
+  reading: Reading,
+  admit: (dataset: string) => DatasetPolicy,
+): Promise<{ dataset: DatasetPolicy; log?: LabelLog; files: LocalDataset }> {
+  const dataset = admit(reading.dataset)
+  const name = findLogName(reading.data)
+  if (name === undefined) return { dataset, files: await locateDataset(dataset, reading) }
+  const log = { name, policy: admit(name) }
+  const guarded = withLogMinimum(dataset, log)
+  return { dataset: guarded, log, files: await locateWithLog(guarded, log, reading) }
+}
+
 /** Returns undefined if the samples have their own labels. */
-export function findLogName({ labelsFrom }: Terms['data']): string | undefined {
+function findLogName({ labelsFrom }: Terms['data']): string | undefined {
   if (labelsFrom === undefined) return undefined
   const { dataset, ...others } = parseSettings(Request, labelsFrom)
   if (dataset !== undefined && !('file' in others)) return dataset
@@ -30,13 +43,7 @@ export function findLogName({ labelsFrom }: Terms['data']): string | undefined {
   )
 }
 
-/** Like `locateDataset`, with the labels from `log`. */
-export async function locateWithLog(
-  policy: DatasetPolicy,
-  log: LabelLog | undefined,
-  reading: Reading,
-): Promise<LocalDataset> {
-  if (!log) return await locateDataset(policy, reading)
+async function locateWithLog(policy: DatasetPolicy, log: LabelLog, reading: Reading): Promise<LocalDataset> {
   checkLog(log, reading)
   const { labelsFrom: asked, ...data } = reading.data
   const { dataset: _name, table, ...timing } = parseSettings(Request, asked)
@@ -79,8 +86,8 @@ function checkLog({ name, policy }: LabelLog, { data, rows, trainer }: Reading):
 }
 
 /** The stricter of the two minimum counts applies to the samples, because each of them has a label from the log. */
-export function withLogMinimum(dataset: DatasetPolicy, log: LabelLog | undefined): DatasetPolicy {
-  const { minCount = 0 } = log?.policy.require ?? {}
+function withLogMinimum(dataset: DatasetPolicy, log: LabelLog): DatasetPolicy {
+  const { minCount = 0 } = log.policy.require
   return minCount > (dataset.require.minCount ?? 0)
     ? { ...dataset, require: { ...dataset.require, minCount } }
     : dataset

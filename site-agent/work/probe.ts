@@ -7,7 +7,7 @@ import { truncate } from '#util/text/shorten.ts'
 import { limitText } from '../disclosure/wording.ts'
 import type { SitePolicy } from '../policy.ts'
 import { Refusal } from '../refusal.ts'
-import { findLogName, locateWithLog } from '../review/label-log.ts'
+import { openDatasets } from '../review/label-log.ts'
 import { findDatasetPolicy } from '../review/rules.ts'
 import type { SitePaths } from '../state.ts'
 import { type HubJob, toWording } from './jobs.ts'
@@ -20,11 +20,8 @@ export async function toProbeJob(
   paths: SitePaths,
 ): Promise<HubJob | ProbeRefusal> {
   try {
-    const dataset = findDatasetPolicy(policy, probe.dataset, ['Preflight'])
-    const name = findLogName(probe.data)
-    const log =
-      name === undefined ? undefined : { name, policy: findDatasetPolicy(policy, name, ['Preflight']) }
-    const files = await locateWithLog(dataset, log, probe)
+    const admit = (name: string) => findDatasetPolicy(policy, name, ['Preflight'])
+    const { dataset, log, files } = await openDatasets(probe, admit)
     // Whether the samples fit is an answer about the data, and it has no noise.
     const isProtected = [dataset, log?.policy ?? dataset].some(
       ({ budget, person, require }) => (budget ?? person) !== undefined || Object.keys(require).length > 0,
