@@ -79,7 +79,8 @@ async function publishHistory(): Promise<string[]> {
   const startMs = Date.now() - 3_600_000
   for (let step = 0; step < 150; step++)
     for (const [index, pump] of PUMPS.entries()) {
-      const [at, heat] = [startMs + step * 20_000, 2 * Math.sin(step * 1.7 + index)]
+      const at = startMs + step * 20_000
+      const heat = 2 * Math.sin(step * 1.7 + index)
       await plant.publish(pump, { at: new Date(at), heat, noise: Math.cos(step) })
       if (heat > 0) orders.push(`${new Date(at + 1000).toISOString()},${pump},a secret note`)
     }
@@ -90,7 +91,8 @@ beforeAll(async () => {
   center = stack.adopt(await startCenter(), ({ stop }) => stop())
   plant = stack.use(await startPlant())
   tap = stack.use(await startWiretap(center))
-  const [profile, orders] = [join(center.folder, 'profile.yaml'), join(center.folder, 'work-orders.csv')]
+  const profile = join(center.folder, 'profile.yaml')
+  const orders = join(center.folder, 'work-orders.csv')
   await writeFile(profile, JSON.stringify(ownerProfile(plant.address)))
   const datasets = {
     live: { columns: ['heat', 'noise'] },
@@ -152,7 +154,7 @@ it('keeps the accepted version when the center pushes, rolls back, deletes and r
   await eventually('the center to see why', async () => {
     const model = await center.client.get(edgeModels, { namespace, name: 'wear' })
     const { status } = (await center.client.get(sites, { name: 'north' })) ?? {}
-    return JSON.stringify([model?.status, status?.problems]).match(/"Held".+AwaitingAcceptance/) !== null
+    return /"Held".+AwaitingAcceptance/.test(JSON.stringify([model?.status, status?.problems]))
   })
   await center.apply(namespace, wearModel('second', undefined, { rollout: { version: 1 } }))
   await showStatus('commands with version 2; version 1 waits')

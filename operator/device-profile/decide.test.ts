@@ -32,6 +32,30 @@ describe('decide() for a DeviceProfile', () => {
     })
   })
 
+  it.each([
+    [[], ['Running', undefined], 'Collecting', '1 of 2 sites collect readings; no profile with sensors: s1'],
+    [[], [undefined], 'SitesNotCollecting', '0 of 1 sites collect readings; no profile with sensors: s0'],
+    [
+      ['a'],
+      ['Failing', undefined],
+      'SitesNotCollecting',
+      '0 of 1 sites collect readings; a problem with the collector: s0',
+    ],
+  ] as const)(
+    'with the nodes %j and sites whose collectors are %j, reports %s',
+    (names, collectors, reason, message) => {
+      const profile = aSensorProfile({ includeSites: true })
+      const sites = collectors.map((collector, index) =>
+        aNode(`s${index}`, {
+          site: { uid: '', namespaces: [profile.namespace], campaigns: [], ...(collector && { collector }) },
+        }),
+      )
+      const nodes = [...names.map((name) => aNode(name)), ...sites]
+      const { status } = decide({ now: T0, profile, nodes, collection: aCollection() })
+      expect(status.conditions?.[1]).toMatchObject({ type: 'Collecting', reason, message })
+    },
+  )
+
   it('reports NoNodesMatched and emits a warning if no node matches', () => {
     const { status } = decide({ now: T0, profile: aProfile(), nodes: [] })
     expect(status.conditions).toMatchObject([{ status: 'False', reason: 'NoNodesMatched' }])

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { PURPOSE_ANNOTATION, RETRAINS_ANNOTATION } from '#crds/common/names.ts'
 import { aCampaign, aProfile } from '../testing/builders.ts'
 import type { SiteResource } from '../runtime/custom-resources.ts'
@@ -33,4 +33,56 @@ it('carries a bounded purpose outside of the terms', () => {
   expect(assign({ [PURPOSE_ANNOTATION]: 'x'.repeat(9999) })).toEqual([
     { ...assign({})[0], purpose: `${'x'.repeat(511)}…` },
   ])
+})
+
+describe('a campaign on a sensor, with labels from a log', () => {
+  const orders = {
+    name: 'orders',
+    hostPath: '/srv/orders',
+    files: '*.csv',
+    time: { column: 'at' },
+    groupBy: ['pump'],
+  }
+  const later = { dataset: 'orders', withinSeconds: 60, label: 'fails', otherwise: 'ok' }
+  const selection = { nodeSelector: {}, includeSites: true }
+
+  function order(collects: boolean, sensor: object = { mqtt: { address: 'mqtt://broker', topic: 'a/b' } }) {
+    const model = {
+      metadata: { namespace, name, uid: 'm' },
+      spec: {
+        inputs: [{ columns: [{ name: 'heat' }] }],
+        outputs: [{ classes: ['ok', 'fails'], later }],
+        serving: selection,
+      },
+    }
+    const unserved = { metadata: { namespace, name: 'other' }, spec: { serving: { nodeSelector: {} } } }
+    const datasets = [{ name: spec.dataset, sensor: 'pumps' }, orders]
+    const profile = {
+      metadata: { namespace, name: 'gateway' },
+      spec: { ...selection, datasets, sensors: [{ name: 'pumps', ...sensor }] },
+    }
+    const sources = {
+      campaigns: { list: () => [{ metadata: { namespace, name, uid }, spec }] },
+      models: { get: () => model, list: () => [model, unserved] },
+      profiles: { get: () => profile },
+    } as unknown as Parameters<typeof listAssignments>[0]
+    const site = {
+      metadata: { name: 'plant' },
+      spec: { publicKey: '', namespaces: [namespace] },
+      status: { collects },
+    }
+    return listAssignments(sources, site as SiteResource)
+  }
+
+  it('is offered only to a site that collects, and never on a camera', () => {
+    expect(order(false)).toMatchObject({ assignments: [], models: [] })
+    expect(order(true, { camera: { address: 'http://camera' } }).assignments).toEqual([])
+  })
+
+  it('names the log but no path, and describes the served model outside the terms', () => {
+    const { assignments, models } = order(true)
+    expect(assignments).toMatchObject([{ terms: { data: { collected: true, labelsFrom: later } } }])
+    expect(JSON.stringify(assignments)).not.toMatch(/srv|csv|broker|sqlite"[^:]|takes/)
+    expect(models).toMatchObject([{ name, uid: 'm', facts: { columns: ['heat'], classes: ['ok', 'fails'] } }])
+  })
 })
