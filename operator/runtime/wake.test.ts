@@ -4,7 +4,8 @@ import { minimalModel, minimalProfile, minimalRound } from '#crds/testing/manife
 import { Change_Kind as ChangeKind } from '#federation/wire/generated/tributary.ts'
 import type { Caches } from './caches.ts'
 import { Cache } from '../kube/cache.ts'
-import type { WorkQueue } from '../kube/queue.ts'
+import { WorkQueue } from '../kube/queue.ts'
+import { ManualClock } from '../kube/testing/manual-clock.ts'
 import type { KubeObject } from '../kube/types.ts'
 import { wakeOnChanges, wakeOnHubChanges } from './wake.ts'
 
@@ -178,6 +179,30 @@ describe('enqueueing on changes', () => {
       'model city/digits',
       'model city/misled',
     ])
+  })
+
+  it.each(['campaigns', 'models', 'profiles'] as const)(
+    'reconciles %s once when 200 Sites change within a second',
+    async (kind) => {
+      const clock = new ManualClock()
+      const queue = new WorkQueue({ clock, random: () => 0 })
+      queues[kind] = queue
+      const labels = { site: 'north', serves: 'yes' }
+      let reconciles = 0
+      for (let index = 0; index < 200; index++) {
+        put('nodes', `site-${index}`, { kind: 'Site', metadata: { name: `site-${index}`, labels } })
+        await clock.advance(5)
+        for (; queue.depth > 0; reconciles++) queue.done((await queue.take())!)
+      }
+      expect(reconciles).toBe(1)
+    },
+  )
+
+  it('enqueues the objects that selected a Site immediately if the Site is deleted', () => {
+    put('nodes', 'a', { kind: 'Site', metadata: { name: 'a', labels: { site: 'north', serves: 'yes' } } })
+    const object = caches.nodes.get('a')!
+    const drop = () => caches.nodes.receive({ type: 'deleted', object }, (each) => each)
+    expect(wokenBy(drop)).toEqual(['campaign city/north-1', 'model city/digits', 'profile city/north'])
   })
 
   it("enqueues a pod's campaign after a delay if the pod changes, or immediately if the pod is deleted", () => {

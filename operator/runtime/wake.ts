@@ -15,7 +15,12 @@ import type { Node, Pod } from '../kube/resources.ts'
 import { toKey } from '../kube/types.ts'
 import type { KubeObject, ObjectRef } from '../kube/types.ts'
 import { orphanKey } from './orphans.ts'
-import type { CustomResource, DeviceProfileResource, FederatedRoundResource } from './custom-resources.ts'
+import {
+  type CustomResource,
+  type DeviceProfileResource,
+  type FederatedRoundResource,
+  sites,
+} from './custom-resources.ts'
 import { matchesSelector } from './selector.ts'
 import { hasEnded } from './views.ts'
 import { wakeOnGuarantees } from './wake-guarantees.ts'
@@ -33,6 +38,11 @@ type Labels = Readonly<Record<string, string>>
 
 const BATCH_DELAY_MS = 5_000
 const POD_BATCH_DELAY_MS = 1_000
+/**
+ * All Sites change at once when a campaign is offered, and each reconcile that a Site causes reads all of them.
+ * Without batches, the work would grow with the square of their number.
+ */
+const SITE_BATCH_DELAY_MS = 1_000
 /** A hub that merely restarts is usually back by then. */
 const HUB_OUTAGE_MS = 15_000
 
@@ -199,17 +209,20 @@ function wakeProfile(
 /** Enqueues the objects that select the node now or selected it before the change. */
 function wakeOnNode(caches: Caches, queues: Queues, change: Change<Node>): void {
   const nodes = change.type === 'modified' ? [change.object, change.previous] : [change.object]
+  const delayMs = change.object.kind === sites.kind && change.type !== 'deleted' ? SITE_BATCH_DELAY_MS : 0
   const isSelected = (by: (labels: Labels) => boolean): boolean =>
     nodes.some(({ metadata }) => by(metadata.labels ?? {}))
   for (const { metadata, spec } of caches.models.values()) {
     const { serving } = spec
     if (serving && isSelected((labels) => matchesSelector(serving.nodeSelector, labels)))
-      queues.models.add(toKey(metadata))
+      queues.models.addAfter(toKey(metadata), delayMs)
   }
   for (const { metadata, spec } of caches.profiles.values())
     if (isSelected((labels) => matchesSelector(spec.nodeSelector, labels)))
-      queues.profiles.add(toKey(metadata))
-  wakeCampaigns(caches, queues, (campaign) => isSelected((labels) => dependsOnNode(campaign, labels, caches)))
+      queues.profiles.addAfter(toKey(metadata), delayMs)
+  const isAffected = (campaign: FederatedRoundResource): boolean =>
+    isSelected((labels) => dependsOnNode(campaign, labels, caches))
+  wakeCampaigns(caches, queues, isAffected, delayMs)
 }
 
 function dependsOnNode(
@@ -249,9 +262,11 @@ function wakeCampaigns(
   { campaigns }: Caches,
   queues: Queues,
   predicate: (campaign: FederatedRoundResource) => boolean,
+  delayMs = 0,
 ): void {
   for (const campaign of campaigns.values())
-    if (!hasEnded(campaign) && predicate(campaign)) queues.campaigns.add(toKey(campaign.metadata))
+    if (!hasEnded(campaign) && predicate(campaign))
+      queues.campaigns.addAfter(toKey(campaign.metadata), delayMs)
 }
 
 function usesModel({ metadata, spec }: FederatedRoundResource, model: ObjectRef): boolean {
