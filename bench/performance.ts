@@ -271,5 +271,15 @@ export const PERFORMANCE: Page = {
         'Rounds with 1,000 participants reuse running pods. The idle figure includes token reviews and ' +
         'reconnections at their normal rates.',
     },
+    sites: {
+      text:
+        'One operator and hub, a real API server, and one process that simulates all [sites](../guides/sites.md), on the same ' +
+        'cores over loopback. Each site keeps its two streams open, verifies its orders, downloads one small model and accepts a ' +
+        'campaign at once. **No site trains,** so the first round stays open; [fleet](#fleet) has the cost of rounds. A real site ' +
+        'also checks the model and its data before it answers. Each number of sites gets a new center and one run. CPU use is a ' +
+        'share of one core over 60 seconds, and writes exclude leases and token reviews. The time until Connected includes ' +
+        'applying the Sites one by one. Memory is resident and includes garbage, because the bundled programs run without a ' +
+        'limit. **Other work shared the cores,** so elapsed times vary by a factor of two or more between runs.',
+    },
   },
 }

@@ -18,6 +18,10 @@ export class BoundProcess {
     return this.#child?.exitCode === null && this.#child.signalCode === null
   }
 
+  get pid(): number | undefined {
+    return this.#child?.pid
+  }
+
   start(): void {
     if (this.running) throw new Error(`${this.#command[0] ?? ''} is already running`)
     const log = openSync(this.#logFile, 'a')

@@ -25,7 +25,9 @@ export interface Center {
   readonly trust: string
   readonly kubectl: Kubectl
   readonly client: KubeClient
+  readonly operator: BoundProcess
   readonly hub: BoundProcess
+  readonly readAuditLog: () => Promise<string>
   readonly cli: (...args: string[]) => Promise<string>
   readonly apply: (namespace: string, ...items: object[]) => Promise<unknown>
   readonly mountKeys: () => Promise<true>
@@ -126,7 +128,9 @@ export async function startCenter(): Promise<Center> {
     kubectl,
     client,
     cli,
+    operator,
     hub,
+    readAuditLog: () => server.readAuditLog(),
     mountKeys,
     trust: (await eventually('the fingerprint', () => cli('keys', 'fingerprint'))).trim(),
     apply: (namespace: string, ...items: object[]) =>

@@ -85,6 +85,11 @@ export class Agent {
     this.#cancelStream?.()
   }
 
+  /** The stream stays open until the hub ends it, but the agent does not connect again. */
+  stop(): void {
+    this.#abort.abort()
+  }
+
   /** Makes the agent report a failure from now on. The failure message has the given length. */
   fail(characters: number): void {
     this.#failure = `${this.#options.node} `.padEnd(characters, 'x')

@@ -1,0 +1,21 @@
+// Operator and hub run from a bundle, as in their image. From sources, each would also hold the TypeScript loader.
+import { mkdirSync, mkdtempDisposableSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import { checkoutFolder, stateFolder } from '#build/common/paths.ts'
+import { bundleTogether } from '#build/images/bundle.ts'
+import { ensureAddon } from '#kernels/native/build.ts'
+import { BUNDLES, bundleName } from '#util/process/testing/bundles.ts'
+
+const ENTRY = 'operator/main.ts'
+
+/** Every center that starts afterward uses the bundle. Disposing of the result deletes it. */
+export async function bundleCenter(): Promise<Disposable> {
+  // The bundle finds its native packages only inside the checkout.
+  mkdirSync(stateFolder, { recursive: true })
+  const folder = mkdtempDisposableSync(join(stateFolder, 'bench-sites-'))
+  await ensureAddon()
+  await bundleTogether({ [bundleName(ENTRY).replace('.mjs', '')]: ENTRY }, folder.path)
+  symlinkSync(join(checkoutFolder, 'libraries/kernels/native'), join(folder.path, 'native'))
+  process.env[BUNDLES] = folder.path
+  return folder
+}
