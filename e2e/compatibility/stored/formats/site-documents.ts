@@ -79,7 +79,7 @@ async function openStore(load: Load, folder: string): Promise<Stores.CenterDocum
   return store
 }
 
-export function describeOrders(campaigns: Campaigns): Format {
+export function describeOrders(campaigns: Campaigns, others: Partial<Documents.Orders> = {}): Format {
   return {
     write: async (load, folder) => {
       const sign = (await loadDocuments(load)).createDocumentSigner(OPERATOR_SECRET)
@@ -87,7 +87,7 @@ export function describeOrders(campaigns: Campaigns): Format {
       const orders = { serial: 7, siteKey: SITE_KEY, assignments, running: [CAMPAIGN], probe: PROBE }
       const store = await openStore(load, folder)
       await store.acceptTrust(sign('trust', TRUST))
-      store.acceptOrders(sign('orders', { formatVersion: 1, ...orders }))
+      store.acceptOrders(sign('orders', { formatVersion: 1, ...orders, ...others }))
       await store.store()
     },
     read: async (load, folder) => {
@@ -104,17 +104,13 @@ export function describeOrders(campaigns: Campaigns): Format {
   }
 }
 
-export const SITE_DOCUMENT_FORMATS: Formats = {
-  "the operator's trust and orders": describeOrders({
-    ...EVERY_KIND,
-    limited: { kind: 'plain', terms: OPTIONAL_TERMS },
-  }),
-  "a site's report and token": {
+export function describeReport(others: Partial<Documents.SiteReport> = {}): Format {
+  return {
     write: async (load, folder) => {
       const { createSiteToken } = await load<typeof Tokens>('libraries/federation/sites/token.ts')
       const sign = (await loadDocuments(load)).createDocumentSigner(SITE_SECRET)
       const token = createSiteToken(sign, { site: 'clinic', issuedMs: DAY_MS, campaign: CAMPAIGN })
-      await writeFile(join(folder, 'report'), sign('report', REPORT))
+      await writeFile(join(folder, 'report'), sign('report', { ...REPORT, ...others }))
       await writeFile(join(folder, 'token'), token)
     },
     read: async (load, folder) => {
@@ -126,5 +122,13 @@ export const SITE_DOCUMENT_FORMATS: Formats = {
         token: verifyDocument('token', token ?? '', SITE_KEY),
       }
     },
-  },
+  }
+}
+
+export const SITE_DOCUMENT_FORMATS: Formats = {
+  "the operator's trust and orders": describeOrders({
+    ...EVERY_KIND,
+    limited: { kind: 'plain', terms: OPTIONAL_TERMS },
+  }),
+  "a site's report and token": describeReport(),
 }

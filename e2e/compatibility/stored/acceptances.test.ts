@@ -1,0 +1,45 @@
+// A sample of version 1 of a site's acceptances. Never edit it: owners' state directories have such files.
+import { mkdtempDisposable, readFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+import { expect, it } from 'vitest'
+
+import { pack, type Packed, unpack } from '../folders/packed.ts'
+import { PRESENT } from '../release.ts'
+import { createLoad } from './format.ts'
+import { FACTS, SITE_COLLECTION_FORMATS, toVersion } from './formats/site-collection.ts'
+
+const SAMPLE = await readFile(join(import.meta.dirname, 'testdata/acceptances-v1.json'), 'utf8')
+const FOUND = {
+  facts: FACTS,
+  digests: [toVersion(3).digest, toVersion(2).digest],
+  versionId: 'bea7da15965aca7d0129f1476ecb1673',
+  changeId: '3adba298267a2bda1882e67473b34a62',
+}
+const { write, read } = SITE_COLLECTION_FORMATS['acceptances/']
+const load = createLoad(PRESENT)
+
+const createDirectory = async () => await mkdtempDisposable(join(tmpdir(), 'tributary-stored-'))
+
+it('reads version 1 of the acceptances without losing data, and asks with the same IDs', async () => {
+  await using folder = await createDirectory()
+  await unpack(JSON.parse(SAMPLE) as Packed, folder.path)
+  expect(await read(load, folder.path)).toMatchObject(FOUND)
+})
+
+it('finds the same values in the acceptances that it writes today', async () => {
+  await using folder = await createDirectory()
+  await write(load, folder.path)
+  expect(await read(load, folder.path)).toMatchObject(FOUND)
+})
+
+it('rejects newer acceptances, and does not replace them', async () => {
+  await using folder = await createDirectory()
+  const newer = JSON.parse(
+    SAMPLE.replace(/"formatVersion": 1(?=,\s+"model")/, '"formatVersion": 2'),
+  ) as Packed
+  await unpack(newer, folder.path)
+  await expect(read(load, folder.path)).rejects.toThrow(/format version 2 /)
+  expect(await pack(folder.path)).toEqual(newer)
+})

@@ -1,0 +1,102 @@
+// What 0.6.0 adds for a site that collects. List these formats in ../formats.ts when that release is recorded.
+import type { ModelFacts } from '#federation/sites/model-facts.ts'
+import type * as Acceptances from '#site-agent/collection/acceptance.ts'
+import type { ActiveVersion } from '#site-agent/collection/rules.ts'
+import type * as Sources from '#site-agent/description/sources.ts'
+import type * as Decisions from '#site-agent/review/decisions.ts'
+
+import type { Format, Formats, Load } from '../format.ts'
+import { describePolicies } from './site-decisions.ts'
+import { describeOrders, describeReport } from './site-documents.ts'
+import { describeStatus, STATUS } from './site-state.ts'
+import { EVERY_KIND, openState } from './site-values.ts'
+import { MODEL_UID } from './values.ts'
+
+export const FACTS: ModelFacts = {
+  takes: ['columns'],
+  columns: ['heat', 'noise'],
+  window: { rows: 4, maximumGapSeconds: 30 },
+  classes: ['ok', 'fails'],
+  output: 'Anomaly',
+  learned: ['heat'],
+  isWeightsOnly: false,
+}
+const PROBLEMS = ['ProfileInvalid', 'CenterOutdated', 'AwaitingAcceptance', 'CollectorFailing'].map(
+  (reason) => ({ reason, message: 'ask the owner' }),
+)
+
+export const toVersion = (version: number): ActiveVersion => ({
+  version,
+  digest: `sha256:${String(version).repeat(64)}`,
+  created: '2026-01-01T00:00:00Z',
+  metrics: {},
+  participants: 1,
+  declared: { columns: FACTS.columns, rows: 4, classes: FACTS.classes },
+  isPersonalized: false,
+})
+
+async function judgeModel(
+  load: Load,
+  folder: string,
+  situation: Partial<Acceptances.ModelSituation>,
+): Promise<Acceptances.ModelVerdict | undefined> {
+  const acceptances = await load<typeof Acceptances>('site-agent/collection/acceptance.ts')
+  const defaults = { model: 'plants.wear', offered: FACTS, served: undefined, needsAcceptance: true }
+  return await acceptances.judgeModel(await openState(load, folder), { ...defaults, ...situation })
+}
+
+/** The owner has accepted other classes and then two versions. The agent has not switched to the second yet. */
+const ACCEPTANCES: Format = {
+  write: async (load, folder) => {
+    const { writeDecision } = await load<typeof Decisions>('site-agent/review/decisions.ts')
+    const decision = { isApproved: true, time: '2026-01-01T00:00:00.000Z', review: [] }
+    await judgeModel(load, folder, { offered: { ...FACTS, classes: ['ok'] } })
+    const active = toVersion(2)
+    for (const served of [{}, { active }, { active, waiting: toVersion(3) }]) {
+      const { id = '' } = (await judgeModel(load, folder, { served }))?.question ?? {}
+      await writeDecision(await openState(load, folder), id, decision)
+      await judgeModel(load, folder, { served })
+    }
+  },
+  // Without an offer, the facts can only come from the record. An ID must not change, because the owner may have denied it.
+  read: async (load, folder) => {
+    const served = { active: toVersion(2), waiting: toVersion(4) }
+    const kept = await judgeModel(load, folder, { offered: undefined, served })
+    const changed = await judgeModel(load, folder, { offered: { ...FACTS, columns: ['heat'] }, served })
+    return {
+      facts: kept?.facts,
+      digests: kept?.rule.digests,
+      versionId: kept?.question?.id,
+      changeId: changed?.question?.id,
+    }
+  },
+}
+
+const loadSources = async (load: Load) => await load<typeof Sources>('site-agent/description/sources.ts')
+
+export const SITE_COLLECTION_FORMATS = {
+  "the operator's orders with models": describeOrders(EVERY_KIND, {
+    models: [{ namespace: 'plants', name: 'wear', uid: MODEL_UID, facts: FACTS }],
+  }),
+  "a site's report with a collector": describeReport({ collects: true, problems: PROBLEMS }),
+  "a site's policy with acceptance": describePolicies({ 'each version': { acceptance: 'EachVersion' } }),
+  "a site's status.json with a collector": describeStatus({
+    ...STATUS,
+    collection: ['model plants.wear commands with version 2'],
+    questions: [{ id: 'd'.repeat(32), review: ['Model plants.wear'], isDenied: true }],
+  }),
+  'sources.json with a profile': {
+    write: async (load, folder) => {
+      const { saveSources } = await loadSources(load)
+      const profile = { file: '/srv/profile.yaml', namespaces: ['plants'], secretsFolder: '/srv/secrets' }
+      await saveSources(
+        await openState(load, folder),
+        '/srv/policy.yaml',
+        { orders: '/srv/orders.csv' },
+        profile,
+      )
+    },
+    read: async (load, folder) => (await loadSources(load)).readSources(await openState(load, folder)),
+  },
+  'acceptances/': ACCEPTANCES,
+} satisfies Formats
