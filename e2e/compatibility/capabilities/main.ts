@@ -15,6 +15,7 @@ const PROGRAMS: Record<Program, string> = {
   agent: 'agent',
   fetcher: 'fetcher',
   collector: 'collector',
+  site: 'site',
 }
 
 function renderRow(row: Row): string[] {

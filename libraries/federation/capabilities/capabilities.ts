@@ -329,6 +329,14 @@ export const CAPABILITIES = {
     hub: 'The collector runs until its pod is removed from the node.',
     collector: 'The same.',
   },
+  collectingSites: {
+    since: '0.6.0',
+    feature: "A site's `--profile`, its policy's `acceptance`, and `later` with a site's own log",
+    operator:
+      'The site reports `CenterOutdated`, and refuses such a `later`. It collects, serves and trains on files, but gets no campaign on a sensor. An actuator gets the fail-safe, unless a newer operator has described its model before.',
+    hub: 'One of 0.5.0 works.',
+    site: "It does not start with the flag, with `acceptance`, or with a policy for a sensor's data set. Without them, **its actuators get no command, not even the fail-safe**. It gets no campaign on a sensor, and refuses such a `later`.",
+  },
 } satisfies Record<string, Row>
 
 export type Capability = keyof typeof CAPABILITIES

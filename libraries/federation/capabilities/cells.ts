@@ -6,7 +6,7 @@ import type {
   ParticipantHello,
 } from '../wire/generated/tributary.ts'
 
-export type Program = 'operator' | 'hub' | 'controller' | 'pod' | 'agent' | 'fetcher' | 'collector'
+export type Program = 'operator' | 'hub' | 'controller' | 'pod' | 'agent' | 'fetcher' | 'collector' | 'site'
 
 export interface Messages {
   CampaignState: CampaignState
