@@ -20,6 +20,7 @@ import { type OfferedDelta, buildFromDelta } from './delta-update.ts'
 import { ModelRejectedError } from '../store/rejections.ts'
 import { isEarlierVersion, isSignedLater, assertNoDowngrade } from '../store/downgrade-check.ts'
 import { canActivate } from './activation-rules.ts'
+import { checkStoredManifest } from './version-guard.ts'
 import {
   type ModelIdentity,
   type ModelName,
@@ -100,9 +101,7 @@ function mustWait(
   { manifest, installed }: { manifest: ModelVersionManifest; installed: ModelVersionManifest | undefined },
   candidate: Parameters<typeof canActivate>[0],
 ): boolean {
-  // For a guard, the active version counts even if its key was retired. The center could otherwise end the hold so.
-  const current = catalog.serving(manifest)?.manifest ?? installed
-  const isHeld = current !== undefined && guard?.holds(current, manifest) === true
+  const isHeld = installed !== undefined && guard?.holds(installed, manifest) === true
   const { heldSinceUnixMs = isHeld ? Date.parse(manifest.created) : 0 } = candidate.localOverride
   catalog.updateDetails(manifest, { heldSinceUnixMs })
   return isHeld || (catalog.trusted(manifest) !== undefined && !canActivate(candidate))
@@ -118,16 +117,17 @@ function needsTrial(
 
 /** Returns the active version's manifest, or else the first stored manifest that passes verification. */
 export async function findInstalledManifest(
-  { catalog, store, keys }: LoadingContext,
+  context: LoadingContext,
   model: ModelName,
 ): Promise<ModelVersionManifest | undefined> {
+  const { catalog, store } = context
   const serving = catalog.trusted(model)
   if (serving) return serving.manifest
   const { namespace, name } = model
   for (const candidate of await store.candidates(model)) {
     try {
       const { version } = candidate
-      return checkManifest(await store.readManifest(candidate), { namespace, name, version }, keys)
+      return checkStoredManifest(await store.readManifest(candidate), { namespace, name, version }, context)
     } catch {
       continue
     }

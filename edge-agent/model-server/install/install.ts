@@ -44,8 +44,7 @@ export async function installModels(
 async function remove(context: InstallerContext, model: ModelName): Promise<void> {
   const { catalog, store, guard, log } = context
   const last = await findInstalledManifest(context, model)
-  const installed = catalog.serving(model)?.manifest ?? last
-  if (installed && guard?.keeps(installed)) {
+  if (last && guard?.keeps(last)) {
     catalog.clearFailure(model)
     return
   }

@@ -2,6 +2,7 @@
 import { mkdir } from 'node:fs/promises'
 
 import { type LoadingContext, loadModel, smokeTestIfInterrupted } from './load.ts'
+import { checkStoredManifest } from './version-guard.ts'
 import type { StoredVersion } from '../store/store.ts'
 import { ModelRejectedError, type RejectionReason, toRejection } from '../store/rejections.ts'
 import { readRolloutState } from '../store/rollout-record.ts'
@@ -104,11 +105,11 @@ export async function restoreVersion(
   model: ModelName,
   candidate: StoredVersion,
 ): Promise<RejectionReason | undefined> {
-  const { store, keys, catalog, crashGuard, log } = context
+  const { store, catalog, crashGuard, log } = context
   const identity = { ...model, version: candidate.version }
   try {
     const envelope = await store.readManifest(candidate)
-    const manifest = checkManifest(envelope, identity, keys)
+    const manifest = checkStoredManifest(envelope, identity, context)
     const { digest } = manifest.model
     await crashGuard.assertAllowed(model, digest)
     const modelFile = store.modelFile(candidate, manifest)

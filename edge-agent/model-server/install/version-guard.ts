@@ -1,6 +1,9 @@
 // Lets the owner of a machine overrule the hub. Only a site has a guard, because a node's owner runs the hub.
-import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
+import { parsePayload, peekPayload } from '#federation/artifact/dsse.ts'
+import { ModelVersionManifest } from '#federation/artifact/manifest.ts'
+import { tryCall } from '#util/attempt.ts'
 
+import { type ModelIdentity, type TrustedKeys, checkManifest, modelKey } from '../store/verify.ts'
 import type { ActiveModel, Catalog } from './catalog.ts'
 
 export interface VersionGuard {
@@ -16,4 +19,18 @@ export interface VersionGuard {
   keeps(installed: ModelVersionManifest): boolean
   /** Whether the version may answer the collector's request for `path`. */
   admits(path: string, serving: ActiveModel): boolean
+}
+
+/**
+ * Like `checkManifest`, for a version on disk. A held version needs no signature, because the owner has accepted its
+ * digest. The hub signs only the versions that it wants again, so a rotation of its key would otherwise end the hold.
+ */
+export function checkStoredManifest(
+  envelope: Uint8Array,
+  expected: ModelIdentity,
+  { keys, guard }: { readonly keys: TrustedKeys; readonly guard?: VersionGuard | undefined },
+): ModelVersionManifest {
+  const stored = guard && tryCall(() => parsePayload(peekPayload(envelope), ModelVersionManifest, 'manifest'))
+  const isExpected = stored?.version === expected.version && modelKey(stored) === modelKey(expected)
+  return isExpected && guard?.holds(stored) ? stored : checkManifest(envelope, expected, keys)
 }

@@ -86,6 +86,9 @@ export function verifyEnvelope(
   )
 }
 
+/** Does not verify a signature. Throws EnvelopeError if the envelope is malformed. */
+export const peekPayload = (bytes: Uint8Array): Buffer => Buffer.from(parseEnvelope(bytes).payload, 'base64')
+
 /** Returns the first of the keys that signed the envelope, if any. */
 export function findSigner(bytes: Uint8Array, keys: readonly KeyObject[]): KeyObject | undefined {
   const envelope = tryCall(() => parseEnvelope(bytes))
