@@ -65,6 +65,7 @@ async function locateWithLog(policy: DatasetPolicy, log: LabelLog, reading: Read
     reread: _again,
     calendar: _calendar,
     minCellCount: _floor,
+    person: _person,
     ...own
   } = JSON.parse(found.configuration) as Terms['data']
   const source =
@@ -80,7 +81,9 @@ function checkLog({ name, policy }: LabelLog, { data, rows, trainer }: Reading):
     trainer !== undefined && 'a trainer reads only one data set',
     'labels' in data && 'images and recordings have labels of their own',
     rows && 'no Rows guarantee covers it, because one of its rows labels many samples',
-    policy.person && 'its policy names a person, and the site cannot count the people in a log',
+    policy.person &&
+      policy.require.minCount &&
+      'its policy has person and require.minCount, but the site cannot count the people in a log',
   ].find(Boolean)
   if (problem) throw new Refusal(`the labels cannot come from data set ${name}: ${problem}`)
 }

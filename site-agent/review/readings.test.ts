@@ -103,6 +103,11 @@ describe("a sensor's readings", () => {
   })
 })
 
+it("does not let the profile's minCellCount lower the floor that the policy has checked", async () => {
+  const profile = { datasets: [{ name: 'live', sensor: 'pumps', minCellCount: 2 }] }
+  expect((await open('live', SENSOR, { profile })).settings.minCellCount).toBe(10)
+})
+
 describe('a log of labels', () => {
   const openLog = (orders: object, later: object = {}, others: Case = {}) =>
     open('history', { ...FILE, labelsFrom: { ...LATER, ...later } }, { datasets: { orders }, ...others })
@@ -116,7 +121,8 @@ describe('a log of labels', () => {
     [{ allow: ['Statistics'] }, {}, 'does not allow Training on data set orders'],
     [{ require: { minMembers: 3 } }, {}, 'data set orders requires privacy.secureAggregation'],
     [{ budget: { epsilon: 1, delta: 1e-5 } }, {}, 'data set orders requires privacy.guarantee'],
-    [{ person: 'who' }, {}, 'cannot count the people'],
+    [{ person: 'who', require: { minCount: 2 } }, {}, 'cannot count the people'],
+    [{ person: 'pump' }, { table: { ...LAYOUT, where: { pump: ['a'] } } }, 'where must not list "pump"'],
     [{}, { table: { ...LAYOUT, path: '/etc/passwd' } }, 'only the site chooses its paths'],
     [{}, { table: { ...LAYOUT, hostPath: '/etc/passwd' } }, 'does not understand'],
     [{}, { file: 'other.sqlite' }, 'needs a center of release 0.6.0'],
@@ -125,6 +131,13 @@ describe('a log of labels', () => {
     [{}, { dataset: 'live' }, 'must give it a sensor too'],
   ])('with the policy %j is refused for %j', async (orders, later, message) => {
     await expect(openLog(orders, later)).rejects.toThrow(message)
+  })
+
+  it("keeps its machines' names for the join alone, if the policy names them as the person", async () => {
+    const orders = { person: 'pump', columns: ['at'] }
+    expect((await readDataset((await openLog(orders)).settings)).labels).toContain(1)
+    const direct = { featureColumns: ['pump'], labelColumns: ['at'] }
+    await expect(open('orders', direct, { datasets: { orders } })).rejects.toThrow('identifies the person')
   })
 
   it('is refused under a Rows guarantee', async () => {

@@ -3,6 +3,7 @@
 import type { DatasetConfiguration } from '#data-readers/configuration.ts'
 import { toLooseName } from '#data-readers/table/match-columns.ts'
 import { type Terms, digestValue } from '#federation/sites/documents.ts'
+import { DEFAULT_MIN_CELL_COUNT } from '#federation/statistics/suppress.ts'
 import type { DatasetPolicy, SensorData } from '../policy.ts'
 import { Refusal } from '../refusal.ts'
 import { listColumnUses } from './columns.ts'
@@ -44,7 +45,9 @@ export function getSensorSettings(
     ...layout,
     ...(calendar && { calendar }),
     ...(labelColumns && !hasLabels && { labelColumns }),
-    ...(minCellCount && { minCellCount: Math.max(minCellCount, Number(data['minCellCount'] ?? 0)) }),
+    ...(minCellCount && {
+      minCellCount: Math.max(minCellCount, Number(data['minCellCount'] ?? DEFAULT_MIN_CELL_COUNT)),
+    }),
   }
 }
 
