@@ -13,7 +13,7 @@ function assign(annotations: Record<string, string>) {
   }
   const sources = {
     campaigns: { list: () => [{ metadata: { namespace, name, uid, annotations }, spec }] },
-    models: { get: () => ({ metadata: { namespace, name, uid: 'm' }, spec: {} }) },
+    models: { get: () => ({ metadata: { namespace, name, uid: 'm' }, spec: {} }), list: () => [] },
     profiles: { get: () => profile },
   } as unknown as Parameters<typeof listAssignments>[0]
   const labels = profile.spec.nodeSelector.matchLabels
@@ -69,7 +69,7 @@ describe('a campaign on a sensor, with labels from a log', () => {
     const site = {
       metadata: { name: 'plant' },
       spec: { publicKey: '', namespaces: [namespace] },
-      status: { collects },
+      status: { version: '0.6.0', collects },
     }
     return listAssignments(sources, site as SiteResource)
   }

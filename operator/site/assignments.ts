@@ -51,7 +51,8 @@ export function listAssignments(
   return {
     assignments: running.flatMap((campaign) => assign(sources, campaign, node) ?? []),
     running: running.map(({ uid }) => uid),
-    models: node.site?.collector ? listModels(sources, node) : [],
+    // A site that is admitted again must not hear that it has no models, only because it has not reported yet.
+    models: site.status?.version === undefined || site.status.collects ? listModels(sources, node) : [],
   }
 }
 
