@@ -38,7 +38,7 @@ interface Findings {
   /** An error, a text or a list of texts, by reason. Undefined values are no problems. */
   readonly problems: ReadonlyMap<string, unknown>
   readonly probe: SiteProbeAnswer | undefined
-  /** Set if the site has a profile. */
+  /** Set if the site has a profile, or requires acceptance. */
   readonly collection?: CollectionState | undefined
 }
 
@@ -48,8 +48,7 @@ type ReporterContext = Pick<JudgeContext, 'paths' | 'account' | 'log'> & {
   link: HubLink
 }
 
-const NO_ACTUATORS =
-  'warning: acceptance in the policy has no effect, because the site has no profile with actuators'
+const NO_ACTUATORS = 'warning: the policy requires acceptance, but the site has no profile with actuators'
 
 export class SiteReporter {
   readonly #context: ReporterContext
@@ -114,7 +113,7 @@ export class SiteReporter {
       softwareVersion,
       answers,
       serves: policy.serve,
-      ...(collection && { collects: true }),
+      ...(collection?.plan && { collects: true }),
       problems: listed,
       probe,
     }
@@ -132,6 +131,7 @@ export class SiteReporter {
       ...(collection && {
         collection: [...collection.notes, ...collection.counts],
         questions: [...collection.questions],
+        acceptances: [...collection.acceptances],
       }),
       datasets: (
         await Promise.all(

@@ -30,6 +30,7 @@ const FILES = {
   readings: 'readings',
   certificates: 'certificates',
   acceptances: 'acceptances',
+  settings: 'settings.json',
 }
 export type SitePaths = Readonly<typeof FILES>
 
@@ -98,9 +99,11 @@ export const LocalStatus = z.object({
   connection: z.string(),
   problems: z.array(z.string()),
   datasets: z.array(z.string()),
-  /** Both are set if the site has a profile. */
+  /** These three are set if the site has a profile. */
   collection: z.array(z.string()).optional(),
   questions: z.array(Question).optional(),
+  /** The IDs of the earlier decisions about models that still have an effect. */
+  acceptances: z.array(z.string()).optional(),
   campaigns: z.array(
     z.object({
       name: z.string(),

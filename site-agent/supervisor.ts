@@ -7,13 +7,13 @@ import { listDirectory } from '#util/files/records.ts'
 import { removeLargeTree } from '#util/files/remove.ts'
 import type { ProcessExit } from '#util/process/container-process.ts'
 import { type CollectionState, planCollection } from './collection/collection.ts'
-import type { SiteProfile } from './collection/profile.ts'
 import type { ServedVersions } from './collection/rules.ts'
 import type { CenterDocuments } from './link/documents.ts'
 import type { HubLink } from './link/link.ts'
 import type { SitePolicy } from './policy.ts'
 import { type JudgedCampaign, SiteReporter } from './reporter.ts'
 import { CampaignJudge, type JudgeContext } from './review/campaign.ts'
+import type { OwnerSettings } from './settings.ts'
 import type { SiteIdentity } from './state.ts'
 import { type ServingFlags, type SiteJob, toTrainingJob, toWording } from './work/jobs.ts'
 import { toProbeAnswer, toProbeJob } from './work/probe.ts'
@@ -31,31 +31,24 @@ export interface SupervisorContext extends JudgeContext {
   readonly processes: SiteProcesses
   readonly serving: ServingFlags
   readonly secretsFolder?: string | undefined
-  readonly readProfile?: (() => Promise<SiteProfile>) | undefined
-  readonly readPolicy: (profile: SiteProfile | undefined) => Promise<SitePolicy>
+  readonly settings: OwnerSettings
 }
 
 export class Supervisor {
   readonly #context: SupervisorContext
   readonly #reporter: SiteReporter
   readonly #judges = new Map<string, { judge: CampaignJudge; assignedMs: number }>()
-  /** The last valid policy. It keeps the agent serving while the file is invalid. */
-  #policy: SitePolicy
-  /** The last valid profile that had a valid policy. */
-  #profile: SiteProfile | undefined
   #cleanedFor = ''
 
-  constructor(context: SupervisorContext, policy: SitePolicy, profile?: SiteProfile) {
-    this.#profile = profile
+  constructor(context: SupervisorContext) {
     this.#context = context
     this.#reporter = new SiteReporter(context)
-    this.#policy = policy
   }
 
   async step(): Promise<void> {
-    const { documents, link, processes, account } = this.#context
+    const { documents, link, processes, account, settings } = this.#context
     const problems = new Map<string, unknown>([['DocumentRejected', link.rejection]])
-    const policy = await this.#readSettings(problems)
+    const policy = await settings.refresh(problems)
     const { orders } = documents
     const jobs = this.#planServing()
     const collection = await this.#planCollection(jobs)
@@ -74,10 +67,11 @@ export class Supervisor {
       () => account.settle(new Set([...active, ...hasJob])),
       async () => orders && (await this.#clean(orders)),
       () => documents.store(),
+      () => settings.store(),
     ]
     for (const chore of chores) await chore().catch((error: unknown) => problems.set('DiskUnusable', error))
     problems.set('AgentFailing', describeExit(processes.getExit(AGENT)))
-    await this.#reporter.publish({ policy: this.#policy, campaigns, problems, probe, collection })
+    await this.#reporter.publish({ policy: settings.policy, campaigns, problems, probe, collection })
   }
 
   async stop(): Promise<void> {
@@ -85,41 +79,32 @@ export class Supervisor {
     await Promise.all([this.#context.processes.sync(new Map()), ...closing])
   }
 
-  /** Returns undefined while the policy is invalid. */
-  async #readSettings(problems: Map<string, unknown>): Promise<SitePolicy | undefined> {
-    const { readProfile, readPolicy } = this.#context
-    const edited = await readProfile?.().catch((error: unknown) => void problems.set('ProfileInvalid', error))
-    const profile = edited ?? this.#profile
-    const policy = await readPolicy(profile).catch(
-      (error: unknown) => void problems.set('PolicyInvalid', error),
-    )
-    this.#policy = policy ?? this.#policy
-    // A new actuator must not run under a policy that the owner has since tried to tighten.
-    if (policy) this.#profile = profile
-    return policy
-  }
-
   async #planCollection(jobs: Map<string, SiteJob>): Promise<CollectionState | undefined> {
-    const { documents, paths, processes, secretsFolder } = this.#context
-    if (!this.#profile) return undefined
+    const { documents, paths, processes, settings, secretsFolder } = this.#context
+    const { profile, policy } = settings
+    // What the owner has accepted stays held even while the profile is left out.
+    if (!profile && policy.acceptance === 'Automatic') {
+      processes.setRules(undefined)
+      return undefined
+    }
     const collection = await planCollection(paths, {
-      profile: this.#profile,
-      policy: this.#policy,
+      profile,
+      policy,
       orders: documents.orders,
       served: processes.getMessage(AGENT) as ServedVersions | undefined,
       report: processes.getMessage(COLLECTOR) as CollectorReport | undefined,
       crash: describeExit(processes.getExit(COLLECTOR)),
     })
     processes.setRules(collection.rules)
-    jobs.set(COLLECTOR, { kind: 'collect', plan: collection.plan, secretsFolder })
+    if (collection.plan) jobs.set(COLLECTOR, { kind: 'collect', plan: collection.plan, secretsFolder })
     return collection
   }
 
   #planServing(): Map<string, SiteJob> {
-    const { documents, serving: flags, paths } = this.#context
-    const wording = { ...toWording(this.#policy, paths), topics: ['serving'] as const }
+    const { documents, serving: flags, paths, settings } = this.#context
+    const wording = { ...toWording(settings.policy, paths), topics: ['serving'] as const }
     const job = { kind: 'serve', flags, wording } as const
-    return new Map(documents.trust && this.#policy.serve ? [[AGENT, job]] : [])
+    return new Map(documents.trust && settings.policy.serve ? [[AGENT, job]] : [])
   }
 
   async #judge(

@@ -36,6 +36,7 @@ let center: Center
 let plant: Plant
 let tap: Wiretap
 let site: TestSite
+let firstId: string
 
 const showStatus = (text: string) =>
   eventually(text, async () => {
@@ -139,7 +140,7 @@ it('collects before it is admitted, and trains on its readings with labels from 
   })
   await showStatus('has version 2, which may not command')
   expect(listPayloads(0)).toEqual({ [HOT]: ['stop'], [COLD]: ['stop'] })
-  await accept('version 2')
+  firstId = await accept('version 2')
   await reachCommands('slow', 'run')
   await eventually('the condition', async () => {
     const profile = await center.client.get(deviceProfiles, { namespace, name: 'plants' })
@@ -150,18 +151,18 @@ it('collects before it is admitted, and trains on its readings with labels from 
 it('keeps the accepted version when the center pushes, rolls back, deletes and replaces the model', async () => {
   const start = plant.commands.length
   await center.apply(namespace, wearModel('second'))
-  await showStatus('commands with version 2; version 3 waits')
+  await showStatus('2, which may command; version 3 is held')
   await eventually('the center to see why', async () => {
     const model = await center.client.get(edgeModels, { namespace, name: 'wear' })
     const { status } = (await center.client.get(sites, { name: 'north' })) ?? {}
     return /"Held".+AwaitingAcceptance/.test(JSON.stringify([model?.status, status?.problems]))
   })
   await center.apply(namespace, wearModel('second', undefined, { rollout: { version: 1 } }))
-  await showStatus('commands with version 2; version 1 waits')
+  await showStatus('2, which may command; version 1 is held')
   await deleteModel()
-  await showStatus('commands with version 2; the center no longer assigns it')
+  await showStatus('2, which may command; the center no longer assigns it')
   await center.apply(namespace, wearModel('second'))
-  await showStatus('commands with version 2; version 1 waits')
+  await showStatus('2, which may command; version 1 is held')
   await awaitMoreCommands()
   expect(listPayloads(start)).toEqual(OBEYED)
 })
@@ -173,6 +174,7 @@ it('gives the fail-safe when the classes change, until the owner accepts the cha
   await accept('now:    "fails", "ok"')
   const id = await accept('version 1')
   await reachCommands('slow', 'slow')
+  await expect(site.command('deny', firstId)).rejects.toThrow('has been superseded')
   await site.command('deny', id)
   await reachCommands('stop', 'stop')
   await site.command('approve', id)

@@ -2,7 +2,10 @@
 // manifest values, but never device data.
 import type { PROBLEMS } from '#federation/wire/reports/collector-problems.ts'
 
-export type ProblemReason = (typeof PROBLEMS)[number]
+/** Only the agent of a site can refuse a version to its collector, so this reason never reaches a hub. */
+export const NOT_ADMITTED = 'VersionNotAdmitted'
+
+export type ProblemReason = (typeof PROBLEMS)[number] | typeof NOT_ADMITTED
 
 export interface Problem {
   readonly reason: ProblemReason

@@ -24,13 +24,16 @@ import { ModelGuard } from '../work/model-guard.ts'
 import { planCollection } from './collection.ts'
 import { type ActiveVersion, findObjection } from './rules.ts'
 
-const profile = aSiteProfile()
+const PROFILES = [aSiteProfile(), aSiteProfile({ actuators: undefined }), undefined]
 const MODEL = { namespace: 'study', name: 'wear' }
 const never = new AbortController().signal
 
 class Plant {
   readonly keys = [KEYS.publicKey]
   question: Question | undefined
+  profile = PROFILES[0]
+  facts = WEAR
+  learned: unknown
   readonly #paths: SitePaths
   readonly #blobs = new Map<string, Uint8Array>()
   readonly #acceptance: 'Automatic' | 'EachVersion'
@@ -115,9 +118,9 @@ class Plant {
   }
 
   async #plan(): Promise<void> {
-    const models = this.#ordered.map((uid) => ({ ...MODEL, uid, facts: WEAR }))
-    const { rules, questions } = await planCollection(this.#paths, {
-      profile,
+    const models = this.#ordered.map((uid) => ({ ...MODEL, uid, facts: this.facts }))
+    const { rules, questions, plan } = await planCollection(this.#paths, {
+      profile: this.profile,
       policy: { acceptance: this.#acceptance },
       orders: { formatVersion: 1, serial: 1, siteKey: '', assignments: [], running: [], models },
       served: this.#guard.report(),
@@ -126,6 +129,7 @@ class Plant {
     })
     this.#guard.setRules(rules)
     this.question = questions[0]
+    this.learned = plan?.learned
   }
 }
 
@@ -152,6 +156,11 @@ it.each([1, 2, 3, 4, 5, 6])(
       () => plant.offer({ name: 'study.wear', version: 1 + draw(4) }),
       () => plant.withdraw(),
       () => plant.restart(),
+      async () => {
+        plant.profile = PROFILES[1 + draw(2)]
+        await plant.settle()
+        plant.profile = PROFILES[0]
+      },
       accept,
       accept,
     ]
@@ -180,6 +189,43 @@ it('holds the accepted version after the center has retired its key', async () =
   plant.offer({ version: 2, key: privateKey })
   await plant.settle()
   expect(plant.commanding).toBe(first)
+  await plant.restart()
+  await plant.settle()
+  expect(plant.commanding).toBe(first)
+})
+
+it('lets the owner take back a withdrawal while a newer version waits', async () => {
+  await using dir = await makeDir()
+  const plant = new Plant(dir.path)
+  await plant.restart()
+  const first = plant.offer({ version: 1 })
+  await plant.settle()
+  const { id } = plant.question ?? {}
+  for (const isApproved of [true, false, true]) {
+    await plant.decide(isApproved, id)
+    await plant.settle()
+    plant.offer({ version: 2 })
+    await plant.settle()
+    expect(plant.commanding).toBe(isApproved ? first : undefined)
+  }
+})
+
+it("judges an accepted version by its own facts, and not by a newer model's", async () => {
+  await using dir = await makeDir()
+  const plant = new Plant(dir.path)
+  await plant.restart()
+  plant.facts = { ...WEAR, learned: ['heat'] }
+  plant.offer({ version: 1 })
+  await plant.settle()
+  await plant.decide(true)
+  await plant.settle()
+  plant.facts = WEAR
+  plant.offer({ version: 2 }, 'recreated')
+  await plant.settle()
+  expect(plant.learned).toEqual([['study.wear', ['heat']]])
+  await plant.decide(true)
+  await plant.settle()
+  expect(plant.learned).toEqual([])
 })
 
 it('without acceptance, obeys no other model, and loses its model only by the signed orders', async () => {

@@ -5,11 +5,12 @@ import * as z from 'zod'
 import { digestValue } from '#federation/sites/documents.ts'
 import { ModelFacts } from '#federation/sites/model-facts.ts'
 import { digestHex } from '#util/digest.ts'
+import { getErrorMessage } from '#util/errors.ts'
 import { formatVersion } from '#util/files/format-version.ts'
-import { readRecord, writeRecord } from '#util/files/records.ts'
+import { listDirectory, readRecord, writeRecord } from '#util/files/records.ts'
 import { readDecision } from '../review/decisions.ts'
 import type { Question, SitePaths } from '../state.ts'
-import { askAboutShape, askAboutVersion, describeObjection } from './questions.ts'
+import { askAboutShape, askAboutVersion, describeVersions } from './questions.ts'
 import { type CommandRule, type ModelShape, type ServedVersions, findObjection } from './rules.ts'
 
 const AcceptanceRecord = z.object({
@@ -42,9 +43,14 @@ export interface ModelVerdict {
   readonly question?: Question | undefined
   /** Completes the sentence "model NAME …". */
   readonly state: string
+  /** The state is a problem, which no decision of the owner would end. */
+  readonly isStuck?: boolean
+  /** The earlier decisions that are in force. */
+  readonly ids?: readonly string[]
 }
 
-const toShape = ({ columns, window, classes, output }: ModelFacts): ModelShape => ({
+const toShape = ({ takes, columns, window, classes, output }: ModelFacts): ModelShape => ({
+  takes,
   columns,
   window,
   classes,
@@ -68,8 +74,37 @@ export async function judgeModel(
   const decide = async (id: string | undefined) =>
     id ? (await readDecision(paths, id))?.isApproved : undefined
   const record = await applyDecisions(first, situation, decide)
-  if (digestValue(record) !== digestValue(stored)) await writeRecord(file, record)
+  try {
+    if (digestValue(record) !== digestValue(stored)) await writeRecord(file, record)
+  } catch (error) {
+    if (!stored) throw error
+    // A full disk must not stop the version that was accepted before.
+    const verdict = await toVerdict(stored, situation, decide)
+    return {
+      ...verdict,
+      state: `${verdict.state}; cannot update its record: ${getErrorMessage(error)}`,
+      isStuck: true,
+    }
+  }
   return await toVerdict(record, situation, decide)
+}
+
+/**
+ * Lists the accepted versions of all models. An actuator may be out of the profile only for its maintenance, so its
+ * version stays held. A damaged record is reported when its model is judged.
+ */
+export async function listAccepted(
+  paths: SitePaths,
+): Promise<{ model: string; digest: string; id: string }[]> {
+  const accepted = []
+  for (const file of await listDirectory(paths.acceptances).catch(() => [])) {
+    const record = await readRecord(join(paths.acceptances, file), AcceptanceRecord).catch(() => undefined)
+    const { model = '', versions = [] } = record ?? {}
+    for (const version of versions)
+      if ((await readDecision(paths, version.id).catch(() => undefined))?.isApproved)
+        accepted.push({ model, ...version })
+  }
+  return accepted
 }
 
 type Decide = (id: string | undefined) => Promise<boolean | undefined>
@@ -79,9 +114,10 @@ const toId = (model: string, { serial }: AcceptanceRecord, subject: ModelShape |
 
 async function applyDecisions(
   record: AcceptanceRecord,
-  { model, offered = record.facts, served: { active, waiting } = {} }: ModelSituation,
+  situation: ModelSituation,
   decide: Decide,
 ): Promise<AcceptanceRecord> {
+  const { model, offered = record.facts, served: { active, waiting } = {} } = situation
   const serial = record.serial + 1
   if (!isSameShape(offered, record.facts)) {
     const factsId = toId(model, record, toShape(offered))
@@ -91,11 +127,23 @@ async function applyDecisions(
   for (const { digest } of [waiting, active].filter((each) => each !== undefined)) {
     const id = toId(model, record, digest)
     if (!(await decide(id))) continue
-    const versions = [{ digest, id }, ...ofActive.filter((each) => each.digest !== digest)]
-    return { ...record, serial, facts: offered, versions }
+    const before = ofActive.filter((each) => each.digest !== digest)
+    const facts = before.length > 0 ? record.facts : offered
+    return { ...record, serial, facts, versions: [{ digest, id }, ...before] }
   }
-  const hasSwitched = active !== undefined && record.versions[0]?.digest === active.digest
-  return { ...record, facts: offered, versions: hasSwitched ? ofActive : record.versions }
+  return followAgent(record, situation)
+}
+
+/** An accepted version keeps its facts. They say whether it is trained, so others could make it command. */
+function followAgent(
+  record: AcceptanceRecord,
+  { offered = record.facts, served: { active } = {}, needsAcceptance }: ModelSituation,
+): AcceptanceRecord {
+  const { versions } = record
+  const ofActive = versions.filter(({ digest }) => digest === active?.digest)
+  if (!needsAcceptance) return { ...record, facts: offered, versions: active ? ofActive : versions }
+  const hasSwitched = versions.length > 1 && ofActive[0] === versions[0]
+  return hasSwitched || versions.length === 0 ? { ...record, facts: offered, versions: ofActive } : record
 }
 
 async function toVerdict(
@@ -107,18 +155,26 @@ async function toVerdict(
   const { facts } = record
   const accepted: string[] = []
   for (const { digest, id } of record.versions) if (await decide(id)) accepted.push(digest)
-  const digests = needsAcceptance ? accepted : undefined
+  const limits = needsAcceptance
+    ? { digests: accepted, held: record.versions.map(({ digest }) => digest) }
+    : {}
   const withdrawnId = (await decide(record.factsId)) === false ? record.factsId : undefined
   const changeId = isSameShape(offered, facts) ? withdrawnId : toId(model, record, toShape(offered))
   const { asked, ...verdict } =
     changeId === undefined
-      ? judgeVersions(record, situation, { shape: toShape(facts), digests })
+      ? judgeVersions(record, situation, { shape: toShape(facts), ...limits })
       : {
-          rule: { digests },
+          rule: limits,
           state: CHANGED,
           asked: { id: changeId, review: askAboutShape(model, facts, offered) },
         }
-  return { facts, ...verdict, question: asked && { ...asked, isDenied: (await decide(asked.id)) === false } }
+  const ids = [record.factsId ?? [], record.versions.map(({ id }) => id)].flat()
+  return {
+    facts,
+    ids,
+    ...verdict,
+    question: asked && { ...asked, isDenied: (await decide(asked.id)) === false },
+  }
 }
 
 const CHANGED =
@@ -128,12 +184,19 @@ function judgeVersions(
   record: AcceptanceRecord,
   { model, offered, served = {} }: ModelSituation,
   rule: CommandRule,
-): Pick<ModelVerdict, 'rule' | 'state'> & { asked?: Omit<Question, 'isDenied'> } {
+): Pick<ModelVerdict, 'rule' | 'state' | 'isStuck'> & { asked?: Omit<Question, 'isDenied'> } {
   const { active, waiting } = served
   const objection = active && findObjection(rule, active)
-  const state = describeObjection(objection, served, offered !== undefined)
+  const findId = (digest: string | undefined) => record.versions.find((each) => each.digest === digest)?.id
+  const state = describeVersions(served, {
+    objection,
+    id: rule.digests && findId(active?.digest),
+    isAssigned: offered !== undefined,
+  })
+  const verdict = { rule, state, isStuck: objection === 'OtherShape' || objection === 'Personalized' }
   const next = waiting ?? (objection === 'NotAccepted' ? active : undefined)
-  if (!rule.digests || !next || next.digest === rule.digests[0]) return { rule, state }
+  if (!rule.digests || !next || next.digest === rule.digests[0]) return verdict
   const review = askAboutVersion(model, next, objection ? undefined : active)
-  return { rule, state, asked: { id: toId(model, record, next.digest), review } }
+  // A withdrawn acceptance keeps its ID, so that one ID decides about the version.
+  return { ...verdict, asked: { id: findId(next.digest) ?? toId(model, record, next.digest), review } }
 }

@@ -9,13 +9,13 @@ import { memoize } from '#util/memoize.ts'
 import type { SitePolicy } from '../policy.ts'
 import { Refusal } from '../refusal.ts'
 import type { Question, SitePaths } from '../state.ts'
-import { type ModelVerdict, judgeModel } from './acceptance.ts'
+import { type ModelVerdict, judgeModel, listAccepted } from './acceptance.ts'
 import { listCollectorProblems, listCounts } from './counts.ts'
 import type { CollectorPlan, SiteProfile } from './profile.ts'
-import type { AgentRules, ServedVersions } from './rules.ts'
+import type { AgentRules, CommandRule, ServedVersions } from './rules.ts'
 
 export interface CollectionInput {
-  readonly profile: SiteProfile
+  readonly profile: SiteProfile | undefined
   readonly policy: Pick<SitePolicy, 'acceptance'>
   readonly orders: Orders | undefined
   /** Both are absent until their process has reported. */
@@ -26,11 +26,14 @@ export interface CollectionInput {
 }
 
 export interface CollectionState {
-  readonly plan: CollectorPlan
+  /** Absent without a profile. */
+  readonly plan?: CollectorPlan
   readonly rules: AgentRules
   /** An error or texts, by the reason that the center gets. */
   readonly problems: ReadonlyMap<string, unknown>
   readonly questions: readonly Question[]
+  /** The IDs of the earlier decisions that are in force. */
+  readonly acceptances: readonly string[]
   /** For the owner's status and log. */
   readonly notes: readonly string[]
   /** They change all the time, so they are not logged. */
@@ -50,23 +53,61 @@ const readOffers = memoize(
 )
 
 export async function planCollection(paths: SitePaths, input: CollectionInput): Promise<CollectionState> {
-  const { profile, orders, report, crash } = input
-  const models = await Promise.all(profile.models.map((name) => judge(paths, name, input)))
+  const { profile, policy, orders } = input
+  const { namespace, models: names = [] } = profile ?? {}
+  const judged = await Promise.all(
+    names.map(async (name) => {
+      const model = qualifiedName({ namespace, name })
+      return { name, model, ...(await judge(paths, model, input)) }
+    }),
+  )
+  const accepted = policy.acceptance === 'EachVersion' ? await listAccepted(paths) : []
+  const unused = accepted.filter(({ model }) => !judged.some((each) => each.model === model))
+  const holds = [...Map.groupBy(unused, ({ model }) => model)].map(
+    ([model, versions]) => [model, { held: versions.map(({ digest }) => digest) }] as const,
+  )
+  const ofProfile = profile && planProfile(profile, judged, input)
+  return {
+    problems: new Map(),
+    questions: [],
+    counts: [],
+    ...ofProfile,
+    rules: {
+      commanding: Object.fromEntries<CommandRule>([
+        ...holds,
+        ...judged.map(({ model, rule }) => [model, rule] as const),
+      ]),
+      assigned: (orders?.models ?? []).map(({ uid }) => uid),
+    },
+    acceptances: [...judged.flatMap(({ ids = [] }) => ids), ...unused.map(({ id }) => id)],
+    notes: [
+      ...(ofProfile?.notes ?? []),
+      ...unused.map(
+        ({ model, id }) =>
+          `model ${model} stays at the version that you have accepted, although no actuator obeys it; to release it, run tributary site deny ${id}`,
+      ),
+    ],
+  }
+}
+
+function planProfile(
+  profile: SiteProfile,
+  models: readonly (ModelVerdict & { name: string; model: string })[],
+  { orders, report, crash }: CollectionInput,
+): Omit<CollectionState, 'rules' | 'acceptances'> {
   const known = models.flatMap(({ name, facts }) => (facts ? [[name, facts] as const] : []))
   const { mismatches, ...plan } = profile.plan(new Map(known))
   const questions = models.flatMap(({ question }) => question ?? [])
+  const describe = (isStuck: boolean): string[] =>
+    models.flatMap((each) => ((each.isStuck ?? false) === isStuck ? `model ${each.model} ${each.state}` : []))
   const failures = [
     ...(crash === undefined ? [] : [crash]),
-    ...models.flatMap(({ model, facts, state }) => (facts ? [] : `model ${model} ${state}`)),
+    ...describe(true),
     ...mismatches,
     ...(report ? listCollectorProblems(report) : []),
   ]
   return {
     plan,
-    rules: {
-      commanding: Object.fromEntries(models.map(({ model, rule }) => [model, rule])),
-      assigned: (orders?.models ?? []).map(({ uid }) => uid),
-    },
     problems: new Map<string, unknown>([
       ['CenterOutdated', orders && !orders.models && CENTER_OUTDATED],
       ['AwaitingAcceptance', questions.length > 0 && AWAITING],
@@ -75,7 +116,7 @@ export async function planCollection(paths: SitePaths, input: CollectionInput): 
     questions,
     notes: [
       ...profile.warnings.map((warning) => `warning: profile ${profile.name}: ${warning}`),
-      ...models.flatMap(({ model, facts, state }) => (facts ? `model ${model} ${state}` : [])),
+      ...describe(false),
     ],
     counts: report ? listCounts(report) : crash ? [] : ['the collector is starting'],
   }
@@ -84,17 +125,16 @@ export async function planCollection(paths: SitePaths, input: CollectionInput): 
 /** Never rejects. */
 async function judge(
   paths: SitePaths,
-  name: string,
-  { profile: { namespace }, policy, orders, served }: CollectionInput,
-): Promise<ModelVerdict & { name: string; model: string }> {
-  const model = qualifiedName({ namespace, name })
+  model: string,
+  { policy, orders, served }: CollectionInput,
+): Promise<ModelVerdict> {
   const offers = orders && readOffers(orders)
   const needsAcceptance = policy.acceptance === 'EachVersion'
-  const refuse = (state: string) => ({ name, model, rule: needsAcceptance ? { digests: [] } : {}, state })
+  const refuse = (state: string) => ({ rule: {}, state, isStuck: true })
   try {
     const situation = { model, offered: offers?.get(model), served: served?.[model], needsAcceptance }
     const verdict = await judgeModel(paths, situation)
-    if (verdict) return { name, model, ...verdict }
+    if (verdict) return verdict
   } catch (error) {
     return refuse(
       `may not command, because the record of your acceptances is unusable: ${getErrorMessage(error)}`,

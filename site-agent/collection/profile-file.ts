@@ -16,24 +16,30 @@ export type ProfileSource = z.infer<typeof ProfileSource>
 
 const MAX_PROFILE_BYTES = 1024 * 1024
 
-/** Returns a function that reads the file, and parses it only if it has changed. It throws a SettingsError. */
-export function followProfile(
-  { file, ...flags }: ProfileSource,
-  { readings }: SitePaths,
-): () => Promise<SiteProfile> {
-  const context = { ...flags, readingsFolder: readings }
-  let last: { bytes: Buffer; parsed: Promise<SiteProfile> } | undefined
-  return async () => {
+export class ProfileFile {
+  readonly #source: ProfileSource
+  readonly #readingsFolder: string
+  #last: { bytes: Buffer; parsed: Promise<SiteProfile> } | undefined
+
+  constructor(source: ProfileSource, { readings }: SitePaths) {
+    this.#source = source
+    this.#readingsFolder = readings
+  }
+
+  /** Parses the file only if it has changed. Throws a SettingsError. */
+  async read(): Promise<SiteProfile> {
+    const { file } = this.#source
     try {
       const bytes = await readFileBounded(file, MAX_PROFILE_BYTES)
-      if (!last?.bytes.equals(bytes))
-        last = {
-          bytes,
-          parsed: import('./profile.ts').then(({ parseProfile }) => parseProfile(bytes, context)),
-        }
-      return await last.parsed
+      if (!this.#last?.bytes.equals(bytes)) this.#last = { bytes, parsed: this.parse(bytes) }
+      return await this.#last.parsed
     } catch (error) {
       throw new SettingsError(`profile ${file}: ${getErrorMessage(error)}`)
     }
+  }
+
+  async parse(bytes: Buffer): Promise<SiteProfile> {
+    const { parseProfile } = await import('./profile.ts')
+    return parseProfile(bytes, { ...this.#source, readingsFolder: this.#readingsFolder })
   }
 }

@@ -7,6 +7,7 @@ import { parseCollectorConfig } from '#edge-agent/collector/configuration.ts'
 import type { Orders } from '#federation/sites/documents.ts'
 import { CollectorReport } from '#federation/wire/generated/tributary.ts'
 import { toPolicy } from '../policy.ts'
+import { OwnerSettings } from '../settings.ts'
 import { getSitePaths } from '../state.ts'
 import { PUMPS, VALVES, WEAR, aSiteProfile, toProfileText } from '../testing/profiles.ts'
 import { type CollectionInput, planCollection } from './collection.ts'
@@ -90,6 +91,29 @@ describe('a policy for a sensor', () => {
   })
 })
 
+it('goes on with its last valid settings, also after a restart, but does not begin with invalid ones', async () => {
+  await using dir = await mkdtempDisposable(join(tmpdir(), 'tributary-settings-'))
+  const file = join(dir.path, 'profile.yaml')
+  const policy = join(dir.path, 'policy.yaml')
+  const open = async (profileText: string, policyText: string) => {
+    await Promise.all([writeFile(file, profileText), writeFile(policy, policyText)])
+    const sources = { policy, datasets: {}, profile: { file, namespaces: ['study'] } }
+    return await OwnerSettings.open(sources, getSitePaths(dir.path, {}))
+  }
+  await expect(open(toProfileText(), 'acceptance: each')).rejects.toThrow('acceptance')
+  await (await open(toProfileText(), 'acceptance: EachVersion')).store()
+  for (const [reason, profileText, policyText] of [
+    ['PolicyInvalid', toProfileText({ actuators: undefined }), 'acceptance: each'],
+    ['ProfileInvalid', 'kind: Typo', 'acceptance: EachVersion'],
+  ] as const) {
+    const settings = await open(profileText, policyText)
+    const problems = new Map<string, unknown>()
+    await settings.refresh(problems)
+    expect([...problems.keys()]).toEqual([reason])
+    expect(settings).toMatchObject({ policy: { acceptance: 'EachVersion' }, profile: { models: ['wear'] } })
+  }
+})
+
 describe("the owner's status", () => {
   const ORDERS: Orders = { formatVersion: 1, serial: 1, siteKey: '', assignments: [], running: [] }
   const offer = (facts: unknown): Orders => ({
@@ -145,6 +169,7 @@ describe("the owner's status", () => {
     [{ window: { rows: 2 } }, true],
     [{ classes: ['fails', 'ok'] }, true],
     [{ output: 'Forecast' }, true],
+    [{ takes: ['columns', 'images'] }, true],
     [{ learned: ['heat'] }, false],
   ])('asks about the change %j under any policy: %s', async (change, asks) => {
     await using dir = await makeDir()

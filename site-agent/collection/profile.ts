@@ -26,6 +26,8 @@ export interface CollectorPlan {
 
 export interface SiteProfile extends ProfileFacts {
   readonly name: string
+  /** The file's content. */
+  readonly text: string
   readonly warnings: readonly string[]
   /** An actuator whose model is absent or does not fit gets only its fail-safe. */
   plan(models: ReadonlyMap<string, ModelFacts>): CollectorPlan & { mismatches: string[] }
@@ -43,6 +45,7 @@ export function parseProfile(bytes: Uint8Array, context: ProfileContext): SitePr
   if (invalid) throw new Error(invalid)
   return {
     name,
+    text: Buffer.from(bytes).toString(),
     namespace: profile.namespace,
     models: [...new Set(actuators.map(({ model }) => model))],
     datasets: new Map(withFiles(profile).datasets.map((each) => [each.name, toSensorData(each, context)])),

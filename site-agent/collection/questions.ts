@@ -14,6 +14,7 @@ const formatNames = (names: readonly string[]): string =>
       )
 
 const PARTS: Record<string, (shape: ModelShape) => string> = {
+  Inputs: ({ takes }) => formatNames(takes),
   Columns: ({ columns }) => formatNames(columns),
   Window: ({ window: { rows = 1, maximumGapSeconds: gap } = {} }) =>
     `${rows} ${rows === 1 ? 'row' : 'rows'}${gap === undefined ? '' : `, at most ${gap} s apart`}`,
@@ -69,17 +70,23 @@ const OBJECTIONS: Record<Objection, string> = {
   Personalized: 'it is served with personal parameters, which no acceptance covers',
 }
 
-/** Completes the sentence "model NAME …". */
-export function describeObjection(
-  objection: Objection | undefined,
+/** Completes the sentence "model NAME …". `id` is that of the decision about the active version. */
+export function describeVersions(
   { active, waiting }: ServedVersions[string],
-  isAssigned: boolean,
+  {
+    objection,
+    id,
+    isAssigned,
+  }: { objection: Objection | undefined; id: string | undefined; isAssigned: boolean },
 ): string {
-  const now = !active
-    ? 'has no version here, so its actuators get only the fail-safe'
-    : objection
-      ? `has version ${active.version}, which may not command, because ${OBJECTIONS[objection]}`
-      : `commands with version ${active.version}`
-  const next = waiting ? `; version ${waiting.version} waits for your acceptance` : ''
-  return `${now}${next}${isAssigned ? '' : '; the center no longer assigns it to this site'}`
+  if (!active) return 'has no version here, so its actuators get only the fail-safe'
+  const which = waiting?.version === active.version ? 'another version' : 'version'
+  return [
+    `has version ${active.version}, which ${objection ? `may not command, because ${OBJECTIONS[objection]}` : 'may command'}`,
+    waiting && `${which} ${waiting.version} is held back`,
+    !isAssigned && 'the center no longer assigns it to this site',
+    id && `version ${active.version} has the decision ${id}`,
+  ]
+    .filter(Boolean)
+    .join('; ')
 }

@@ -4,7 +4,7 @@ import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import type { ModelFacts } from '#federation/sites/model-facts.ts'
 
 /** What gives a prediction its meaning. The owner's thresholds and payloads rely on it. */
-export type ModelShape = Pick<ModelFacts, 'columns' | 'window' | 'classes' | 'output'>
+export type ModelShape = Pick<ModelFacts, 'takes' | 'columns' | 'window' | 'classes' | 'output'>
 
 export interface CommandRule {
   /** Absent while no version may command. */
@@ -14,6 +14,8 @@ export interface CommandRule {
    * switch to. A second one commands until that switch.
    */
   readonly digests?: readonly string[] | undefined
+  /** The versions that the center cannot replace. A withdrawn one is among them, so that the owner can accept it again. */
+  readonly held?: readonly string[] | undefined
 }
 
 /** Models have their qualified names. */
@@ -64,6 +66,10 @@ const areSame = (one: readonly string[], other: readonly string[]): boolean =>
   one.length === other.length && one.every((name, index) => name === other[index])
 
 /** Whether the accepted version stays in place of `next`, or in place of any other if that is undefined. */
-export function isHeld({ digests = [] }: CommandRule, installed: string, next: string | undefined): boolean {
-  return digests.includes(installed) && next !== installed && next !== digests[0]
+export function isHeld(
+  { digests = [], held = [] }: CommandRule,
+  installed: string,
+  next: string | undefined,
+): boolean {
+  return held.includes(installed) && (next === undefined || (next !== installed && next !== digests[0]))
 }

@@ -16,14 +16,14 @@ import { ignoreMissing } from '#util/files/disk-errors.ts'
 import { writeFileDurably } from '#util/files/records.ts'
 import { SerialQueue } from '#util/serial-queue.ts'
 import { type JoinFlags, parseDatasets, parsePairs } from './flags.ts'
-import { type ProfileSource, followProfile } from '../collection/profile-file.ts'
+import type { ProfileSource } from '../collection/profile-file.ts'
 import { saveSources } from '../description/sources.ts'
 import { CenterDocuments } from '../link/documents.ts'
 import { createSiteEndpoint } from '../link/endpoint.ts'
 import { HubLink } from '../link/link.ts'
 import { createSiteLog } from '../log.ts'
-import { readPolicy } from '../policy.ts'
 import { SiteAccount } from '../review/account.ts'
+import { OwnerSettings } from '../settings.ts'
 import { type SiteIdentity, type SitePaths, ensureIdentity, getSitePaths, prepareState } from '../state.ts'
 import { Supervisor } from '../supervisor.ts'
 import { type ServingFlags, toWording } from '../work/jobs.ts'
@@ -45,9 +45,7 @@ export async function joinFederation(
   const serving = readServingFlags(flags)
   const paths = getSitePaths(flags.stateFolder, dependencies.environment)
   const source = getProfileSource(flags)
-  const readProfile = source && followProfile(source, paths)
-  const profile = await readProfile?.()
-  const policy = await readPolicy(flags.policy, datasets, profile)
+  const settings = await OwnerSettings.open({ policy: flags.policy, datasets, profile: source }, paths)
   await prepareState(paths)
   const lock = await lockState(paths, dependencies)
   const identity = await ensureIdentity(paths, flags.name)
@@ -65,24 +63,14 @@ export async function joinFederation(
   const endpoint = createSiteEndpoint({
     ...shared,
     getAuthorities: () => documents.trust?.authorities ?? '',
-    wording: toWording(policy, paths),
+    wording: toWording(settings.policy, paths),
   })
   const link = new HubLink({ ...shared, hub: endpoint, signal })
   const http = new HubHttp(endpoint)
   const clock = createClock({ now: dependencies.now, monotonic: () => performance.now() })
   const processes = new SiteProcesses({ ...shared, connection, clock })
   const parts = { link, http, account, processes, serving, compilations: new SerialQueue() }
-  const supervisor = new Supervisor(
-    {
-      ...shared,
-      ...parts,
-      secretsFolder: source?.secretsFolder,
-      readProfile,
-      readPolicy: (current) => readPolicy(flags.policy, datasets, current),
-    },
-    policy,
-    profile,
-  )
+  const supervisor = new Supervisor({ ...shared, ...parts, settings, secretsFolder: source?.secretsFolder })
   const loop = async (): Promise<void> => {
     while (!signal.aborted) await supervisor.step().then(() => sleepUnlessAborted(STEP_MS, signal))
   }

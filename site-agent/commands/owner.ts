@@ -139,7 +139,12 @@ export async function decideCampaign(
   const covered = status.campaigns
     .flatMap((each) => [each, { ...each, ...each.alone }])
     .filter((each) => each.id === id)
-  const review = (covered[0] ?? status.questions?.find((each) => each.id === id) ?? earlier)?.review
+  const question = status.questions?.find((each) => each.id === id)
+  if (earlier?.isAcceptance && !question && !status.acceptances?.includes(id))
+    throw new Error(
+      `decision ${id} has been superseded; tributary site status shows the IDs that are in force`,
+    )
+  const review = (covered[0] ?? question ?? earlier)?.review
   if (!review)
     throw new Error(
       `no campaign or version has the ID ${id}; it may have changed or ended, so run tributary site pending again`,
@@ -148,6 +153,7 @@ export async function decideCampaign(
   await writeDecision(paths, id, {
     isApproved,
     reason,
+    ...((question ?? earlier?.isAcceptance) && { isAcceptance: true }),
     review,
     time: new Date(dependencies.now()).toISOString(),
   })

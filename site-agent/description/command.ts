@@ -3,7 +3,7 @@ import { Document, isMap, isScalar, isSeq, visit } from 'yaml'
 import type { Dependencies } from '#edge-agent/actions/context.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { readRecord } from '#util/files/records.ts'
-import { followProfile } from '../collection/profile-file.ts'
+import { ProfileFile } from '../collection/profile-file.ts'
 import { type DescribeFlags, parseDatasets } from '../commands/flags.ts'
 import { escapeText } from '../log.ts'
 import { readPolicy } from '../policy.ts'
@@ -32,7 +32,7 @@ export async function describeSite(
   const joined = await readSources(paths)
   const site = flags.name ?? (await readRecord(paths.identity, SiteIdentity))?.name
   const file = flags.policy ?? joined?.policy
-  const profile = joined?.profile && (await followProfile(joined.profile, paths)())
+  const profile = joined?.profile && (await new ProfileFile(joined.profile, paths).read())
   const policy = await readPolicy(file, { ...joined?.datasets, ...parseDatasets(flags.dataset) }, profile)
   if (site === undefined || policy.datasets.size === 0)
     throw new Error(

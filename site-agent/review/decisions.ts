@@ -12,6 +12,8 @@ const SiteDecision = z.object({
   formatVersion,
   isApproved: z.boolean(),
   reason: z.string().optional(),
+  /** The decision is about the model of an actuator, and not about a campaign. */
+  isAcceptance: z.boolean().optional(),
   time: z.string(),
   review: z.array(z.string()),
 })

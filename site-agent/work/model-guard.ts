@@ -46,8 +46,8 @@ export class ModelGuard implements VersionGuard {
 
   holds(installed: ModelVersionManifest, next?: ModelVersionManifest): boolean {
     const rule = this.#findRule(installed) ?? {}
-    if (!next) return rule.digests?.includes(installed.model.digest) === true
-    const isWaiting = isHeld(rule, installed.model.digest, next.model.digest)
+    const isWaiting = isHeld(rule, installed.model.digest, next?.model.digest)
+    if (!next) return isWaiting
     if (isWaiting) this.#waiting.set(qualifiedName(next), next)
     else this.#waiting.delete(qualifiedName(next))
     return isWaiting

@@ -1,13 +1,31 @@
 // How a site's child processes reach their parent and each other.
+import type { AgentRules } from '../collection/rules.ts'
 
 /** Relative to the state directory, which may be too deep for the 107 bytes of a socket's path. */
 export const AGENT_SOCKET = 'agent.sock'
 
 /** The parent keeps the last message of each child. */
 export function tellParent(message: string | object): void {
-  if (process.connected) process.send?.(message)
+  // Without a callback, a parent that has just been killed would cause an uncaught error.
+  if (process.connected) process.send?.(message, () => undefined)
 }
 
 export function tellParentEvery(intervalMs: number, getMessage: () => object): void {
   setInterval(() => tellParent(getMessage()), intervalMs).unref()
+}
+
+/** Keeps the parent's newest rules until the agent follows them. */
+export class RulesInbox {
+  #newest: AgentRules | undefined
+  #listener: ((rules: AgentRules) => void) | undefined
+
+  put(rules: AgentRules): void {
+    this.#newest = rules
+    this.#listener?.(rules)
+  }
+
+  follow(listener: (rules: AgentRules) => void): void {
+    this.#listener = listener
+    if (this.#newest) listener(this.#newest)
+  }
 }

@@ -17,6 +17,7 @@ import type { AgentRules } from '../collection/rules.ts'
 import type { SiteConnection } from '../link/endpoint.ts'
 import type { SiteJob, SiteWork } from './jobs.ts'
 
+const NO_RULES: AgentRules = { commanding: {}, assigned: [] }
 const GRACE_MS = 5_000
 /** 128 + SIGKILL. */
 const KILLED = 137
@@ -59,8 +60,8 @@ export class SiteProcesses {
   }
 
   /** Call before the agent's job is first given. */
-  setRules(rules: AgentRules): void {
-    if (digestValue(rules) !== digestValue(this.#rules)) this.#agent?.send(rules, () => undefined)
+  setRules(rules: AgentRules | undefined): void {
+    if (digestValue(rules) !== digestValue(this.#rules)) this.#agent?.send(rules ?? NO_RULES, () => undefined)
     this.#rules = rules
   }
 

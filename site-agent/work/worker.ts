@@ -1,6 +1,5 @@
 // A site's child process. It runs the code of a training pod, an agent or a probe behind the site's endpoint, or that of
 // a collector.
-import { once } from 'node:events'
 import { type Context, type Dependencies, softwareVersion } from '#edge-agent/actions/context.ts'
 import { returnUnusedMemory } from '#edge-agent/footprint.ts'
 import type { VersionGuard } from '#edge-agent/model-server/install/version-guard.ts'
@@ -13,15 +12,21 @@ import type { AgentRules } from '../collection/rules.ts'
 import { createSiteEndpoint } from '../link/endpoint.ts'
 import { createSiteLog } from '../log.ts'
 import type { SiteWork } from './jobs.ts'
-import { AGENT_SOCKET, tellParentEvery } from './parent.ts'
+import { AGENT_SOCKET, RulesInbox, tellParentEvery } from './parent.ts'
 
 const VERSIONS_MS = 1_000
 
 export async function runSiteWorker(dependencies: Dependencies): Promise<never> {
-  const [work] = (await once(process, 'message')) as [SiteWork]
+  // One listener stays, so that no change of the rules is lost while the agent's code loads.
+  const { promise, resolve } = Promise.withResolvers<SiteWork>()
+  const inbox = new RulesInbox()
+  process.on('message', (message: SiteWork | AgentRules) =>
+    'job' in message ? resolve(message) : inbox.put(message),
+  )
+  const work = await promise
   const log = createSiteLog(getCampaign(work)?.name ?? work.job.kind)
   returnUnusedMemory()
-  return await runAndExit((shutdown) => runJob(work, { ...dependencies, log, shutdown }), {
+  return await runAndExit((shutdown) => runJob(work, { ...dependencies, log, shutdown }, inbox), {
     log,
     terminationLog: work.exitFile,
   })
@@ -40,15 +45,14 @@ function parseTrust(text: string) {
   return { ...trust, keys: parsePublicKeys(trust.signingKeys) }
 }
 
-async function startGuard(rules: AgentRules): Promise<VersionGuard> {
+async function startGuard(rules: AgentRules, inbox: RulesInbox): Promise<VersionGuard> {
   const guard = new (await import('./model-guard.ts')).ModelGuard(rules, AGENT_SOCKET)
-  // Node.js keeps the messages that have arrived while there was no listener.
-  process.on('message', (next: AgentRules) => guard.setRules(next))
+  inbox.follow((next) => guard.setRules(next))
   tellParentEvery(VERSIONS_MS, () => guard.report())
   return guard
 }
 
-async function runJob(work: SiteWork, context: Context): Promise<unknown> {
+async function runJob(work: SiteWork, context: Context, inbox: RulesInbox): Promise<unknown> {
   const { job, paths, run: pod } = work
   const { log, entry, random, now } = context
   const { signal } = context.shutdown
@@ -72,7 +76,7 @@ async function runJob(work: SiteWork, context: Context): Promise<unknown> {
   const shared = { hub, pod, threadEntry: entry, softwareVersion, log, random, signal }
   if (job.kind === 'serve') {
     const { runAgent } = await import('#edge-agent/fetcher/single-process.ts')
-    const guard = work.rules && (await startGuard(work.rules))
+    const guard = work.rules && (await startGuard(work.rules, inbox))
     return await runAgent({
       ...shared,
       ...job.flags,

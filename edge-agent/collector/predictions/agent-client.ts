@@ -8,7 +8,7 @@ import { ReasonedError } from '#util/errors.ts'
 import { readStreamBounded } from '#util/files/bounded.ts'
 import { OUTPUT_KINDS } from '#training/data/output-kind.ts'
 import type { RequestTensor } from '../../model-server/http/inference-request.ts'
-import type { ProblemReason, Problem } from '../problems.ts'
+import { NOT_ADMITTED, type Problem, type ProblemReason } from '../problems.ts'
 import { AgentAccessError, AgentConnection, type AgentProtection } from './agent-connection.ts'
 import type { Prediction } from './prediction.ts'
 import { explainRejection } from './rejection.ts'
@@ -172,7 +172,7 @@ export class AgentClient {
     if (response.statusCode === 404) throw this.#unreachable(`has not loaded ${request.model}`)
     if (response.statusCode === 403)
       throw new PredictionError(
-        'ModelMismatch',
+        NOT_ADMITTED,
         `the served version of ${request.model} may not command devices`,
       )
     if (!REJECTIONS.has(response.statusCode))
