@@ -32,6 +32,7 @@ it.each([
     { spec: { evaluation: { split: 'Groups' } } },
   ],
   ['FederatedRound', '0.4.0', ['spec.trainer.type: Trees'], { spec: { trainer: { type: 'Trees' } } }],
+  ['Site', '0.5.0', ['status.collects: true'], { status: { collects: true } }],
   ['FederatedRound', '0.5.0', [], { spec: { trainer: { type: 'Trees' } } }],
   ['EdgeModel', '0.5.0', [], { status: { versions: [{ parentDigest: 'a' }] } }],
   [

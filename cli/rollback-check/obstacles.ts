@@ -105,6 +105,15 @@ const USES: readonly Use[] = [
     remedy: 'Delete the EdgeModel.',
   },
   {
+    capability: 'collectingSites',
+    kind: 'Site',
+    path: 'status.collects',
+    matches: (collects) => collects === true,
+    detail: 'true',
+    remedy:
+      'The site keeps collecting and commanding, but gets no campaign on its sensors until the next upgrade. Tell its owner.',
+  },
+  {
     capability: 'imports',
     kind: 'EdgeModel',
     path: 'spec.source.storageUri',
