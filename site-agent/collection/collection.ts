@@ -41,7 +41,7 @@ export interface CollectionState {
 }
 
 const CENTER_OUTDATED = new Refusal(
-  "the center's release is older than 0.6.0, so it offers no campaign on the site's sensors and describes no model for its actuators; the site only collects until the center is upgraded",
+  "the center's release is older than 0.6.0, so it offers no campaign on the site's sensors and describes no model for its actuators; the center must be upgraded",
 )
 const AWAITING = new Refusal(
   "the site's owner has not accepted a model's version or change for the actuators",

@@ -15,7 +15,7 @@ const FOUND = {
   facts: FACTS,
   digests: [toVersion(3).digest, toVersion(2).digest],
   versionId: 'bea7da15965aca7d0129f1476ecb1673',
-  changeId: '3adba298267a2bda1882e67473b34a62',
+  changeId: '1ad90e604c9b63122a4cff9a2dcd936a',
 }
 const { write, read } = SITE_COLLECTION_FORMATS['acceptances/']
 const load = createLoad(PRESENT)
@@ -42,4 +42,11 @@ it('rejects newer acceptances, and does not replace them', async () => {
   await unpack(newer, folder.path)
   await expect(read(load, folder.path)).rejects.toThrow(/format version 2 /)
   expect(await pack(folder.path)).toEqual(newer)
+})
+
+it('reads the kept settings that it writes', async () => {
+  await using folder = await createDirectory()
+  const format = SITE_COLLECTION_FORMATS['settings.json']
+  await format.write(load, folder.path)
+  expect(await format.read(load, folder.path)).toEqual({ acceptance: 'EachVersion', models: ['wear'] })
 })

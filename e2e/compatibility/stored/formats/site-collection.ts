@@ -1,9 +1,14 @@
 // What 0.6.0 adds for a site that collects. List these formats in ../formats.ts when that release is recorded.
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+
 import type { ModelFacts } from '#federation/sites/model-facts.ts'
 import type * as Acceptances from '#site-agent/collection/acceptance.ts'
 import type { ActiveVersion } from '#site-agent/collection/rules.ts'
 import type * as Sources from '#site-agent/description/sources.ts'
 import type * as Decisions from '#site-agent/review/decisions.ts'
+import type * as Settings from '#site-agent/settings.ts'
+import { toProfileText } from '#site-agent/testing/profiles.ts'
 
 import type { Format, Formats, Load } from '../format.ts'
 import { describePolicies } from './site-decisions.ts'
@@ -72,6 +77,24 @@ const ACCEPTANCES: Format = {
   },
 }
 
+async function openSettings(load: Load, folder: string, profile: string): Promise<Settings.OwnerSettings> {
+  const { OwnerSettings } = await load<typeof Settings>('site-agent/settings.ts')
+  const file = join(folder, 'profile.yaml')
+  const policy = join(folder, 'policy.yaml')
+  await Promise.all([writeFile(file, profile), writeFile(policy, profile && 'acceptance: EachVersion')])
+  const sources = { policy, datasets: {}, profile: { file, namespaces: ['plants'] } }
+  return await OwnerSettings.open(sources, await openState(load, folder))
+}
+
+/** They are read only while the owner's files are invalid. */
+const KEPT_SETTINGS: Format = {
+  write: async (load, folder) => await (await openSettings(load, folder, toProfileText())).store(),
+  read: async (load, folder) => {
+    const { policy, profile } = await openSettings(load, folder, '')
+    return { acceptance: policy.acceptance, models: profile?.models }
+  },
+}
+
 const loadSources = async (load: Load) => await load<typeof Sources>('site-agent/description/sources.ts')
 
 export const SITE_COLLECTION_FORMATS = {
@@ -82,7 +105,7 @@ export const SITE_COLLECTION_FORMATS = {
   "a site's policy with acceptance": describePolicies({ 'each version': { acceptance: 'EachVersion' } }),
   "a site's status.json with a collector": describeStatus({
     ...STATUS,
-    collection: ['model plants.wear commands with version 2'],
+    collection: ['model plants.wear has version 2, which may command'],
     questions: [{ id: 'd'.repeat(32), review: ['Model plants.wear'], isDenied: true }],
   }),
   'sources.json with a profile': {
@@ -99,4 +122,5 @@ export const SITE_COLLECTION_FORMATS = {
     read: async (load, folder) => (await loadSources(load)).readSources(await openState(load, folder)),
   },
   'acceptances/': ACCEPTANCES,
+  'settings.json': KEPT_SETTINGS,
 } satisfies Formats
