@@ -63,6 +63,13 @@ export const RELIABILITY: Page = {
         'After a round, a site, the hub or the operator is killed. Then a node, a site in a bare network namespace and the pod ' +
         'of the site chart train together on a cluster, and are compared with a local run of three nodes with the same names.',
     },
+    plants: {
+      text:
+        'Three [plants](../guides/plants.md) each have a Mosquitto with a password, a log of work orders, and 25 synthetic readings ' +
+        'per second. Two sites are processes. The third is the chart’s pod, which runs under `restricted` until a Helm upgrade moves ' +
+        'its log from a claim to a `hostPath`. After a campaign and a rollout, that pod is cut off from the hub and deleted. Its ' +
+        'readings then shift, and so does the heat at which a pump fails. The link returns after one drift period of 60 s.',
+    },
     masks: {
       text:
         'Training pods whose engine returns a given update run secure aggregation with a hub, in groups of 17 or 20. In each ' +
