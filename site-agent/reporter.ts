@@ -175,8 +175,10 @@ export class SiteReporter {
       (files) => `is ${dataset.sensor ? 'live, ' : ''}at ${describePlace(files, dataset)}`,
       (error: unknown) => `cannot be opened: ${getErrorMessage(error)}`,
     )
+    // A sensor's data has no budget.
+    const spent = dataset.sensor ? '' : `; ${this.#context.account.describe(name, dataset)}`
     return [
-      `data set ${name} ${place}; ${this.#context.account.describe(name, dataset)}`,
+      `data set ${name} ${place}${spent}`,
       ...listGaps(dataset, approval).map((gap) => `warning: data set ${name}: ${gap}`),
     ]
   }

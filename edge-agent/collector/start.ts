@@ -3,7 +3,7 @@
 import { join } from 'node:path'
 
 import type { RunningOffers } from '../offers/offers.ts'
-import { Actuators } from './actuators/actuators.ts'
+import { Actuators, type ActuatorsOptions } from './actuators/actuators.ts'
 import { EchoFilter } from './actuators/echo-filter.ts'
 import type { Actuator } from './actuators/settings.ts'
 import type { Target } from './actuators/target.ts'
@@ -25,7 +25,7 @@ import type { SensorSink, Source } from './sources/source.ts'
 import { Reports } from './twins/reports.ts'
 import type { ConnectionsOptions } from './sources/options.ts'
 
-export interface CollectOptions extends ConnectionsOptions {
+export interface CollectOptions extends ConnectionsOptions, Pick<ActuatorsOptions, 'isStopped'> {
   readonly configuration: CollectionConfiguration
   readonly learned?: ReadonlyMap<string, readonly string[]>
   /** UID of the DeviceProfile. */

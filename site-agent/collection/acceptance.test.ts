@@ -34,6 +34,7 @@ class Plant {
   profile = PROFILES[0]
   facts = WEAR
   learned: unknown
+  stopped: unknown
   readonly #paths: SitePaths
   readonly #blobs = new Map<string, Uint8Array>()
   readonly #acceptance: 'Automatic' | 'EachVersion'
@@ -129,6 +130,7 @@ class Plant {
     })
     this.#guard.setRules(rules)
     this.question = questions[0]
+    this.stopped = rules.stopped
     this.learned = plan?.learned
   }
 }
@@ -206,7 +208,7 @@ it('lets the owner take back a withdrawal while a newer version waits', async ()
     await plant.settle()
     plant.offer({ version: 2 })
     await plant.settle()
-    expect(plant.commanding).toBe(isApproved ? first : undefined)
+    expect([plant.commanding, plant.stopped]).toEqual(isApproved ? [first, []] : [undefined, ['study.wear']])
   }
 })
 

@@ -32,6 +32,8 @@ export interface ModelSituation {
   readonly model: string
   /** Absent if the orders do not have the model. */
   readonly offered: ModelFacts | undefined
+  /** The orders list models, but not this one. */
+  readonly isUnassigned?: boolean
   readonly served: ServedVersions[string] | undefined
   readonly needsAcceptance: boolean
 }
@@ -182,7 +184,7 @@ const CHANGED =
 
 function judgeVersions(
   record: AcceptanceRecord,
-  { model, offered, served = {} }: ModelSituation,
+  { model, isUnassigned = false, served = {} }: ModelSituation,
   rule: CommandRule,
 ): Pick<ModelVerdict, 'rule' | 'state' | 'isStuck'> & { asked?: Omit<Question, 'isDenied'> } {
   const { active, waiting } = served
@@ -191,7 +193,7 @@ function judgeVersions(
   const state = describeVersions(served, {
     objection,
     id: rule.digests && findId(active?.digest),
-    isAssigned: offered !== undefined,
+    isUnassigned,
   })
   const verdict = { rule, state, isStuck: objection === 'OtherShape' || objection === 'Personalized' }
   const next = waiting ?? (objection === 'NotAccepted' ? active : undefined)

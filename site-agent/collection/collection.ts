@@ -12,7 +12,7 @@ import type { Question, SitePaths } from '../state.ts'
 import { type ModelVerdict, judgeModel, listAccepted } from './acceptance.ts'
 import { listCollectorProblems, listCounts } from './counts.ts'
 import type { CollectorPlan, SiteProfile } from './profile.ts'
-import type { AgentRules, CommandRule, ServedVersions } from './rules.ts'
+import { type AgentRules, type CommandRule, type ServedVersions, isStopped } from './rules.ts'
 
 export interface CollectionInput {
   readonly profile: SiteProfile | undefined
@@ -53,7 +53,7 @@ const readOffers = memoize(
 )
 
 export async function planCollection(paths: SitePaths, input: CollectionInput): Promise<CollectionState> {
-  const { profile, policy, orders } = input
+  const { profile, policy, orders, served } = input
   const { namespace, models: names = [] } = profile ?? {}
   const judged = await Promise.all(
     names.map(async (name) => {
@@ -77,6 +77,7 @@ export async function planCollection(paths: SitePaths, input: CollectionInput): 
         ...holds,
         ...judged.map(({ model, rule }) => [model, rule] as const),
       ]),
+      stopped: judged.flatMap(({ model, rule }) => (isStopped(rule, served?.[model]?.active) ? model : [])),
       assigned: (orders?.models ?? []).map(({ uid }) => uid),
     },
     acceptances: [...judged.flatMap(({ ids = [] }) => ids), ...unused.map(({ id }) => id)],
@@ -132,7 +133,14 @@ async function judge(
   const needsAcceptance = policy.acceptance === 'EachVersion'
   const refuse = (state: string) => ({ rule: {}, state, isStuck: true })
   try {
-    const situation = { model, offered: offers?.get(model), served: served?.[model], needsAcceptance }
+    const isUnassigned = orders?.models !== undefined && !offers?.has(model)
+    const situation = {
+      model,
+      offered: offers?.get(model),
+      isUnassigned,
+      served: served?.[model],
+      needsAcceptance,
+    }
     const verdict = await judgeModel(paths, situation)
     if (verdict) return verdict
   } catch (error) {

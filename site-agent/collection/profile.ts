@@ -80,7 +80,7 @@ function listUnsupported({ sensors = [], datasets, microcontrollers, link }: Dev
     ),
     ...datasets.flatMap(({ name, hostPath, report }, index) => [
       hostPath !== undefined &&
-        `spec.datasets[${index}].hostPath: a site gets its files from its policy; remove this data set, and give its path with --dataset ${name}=PATH`,
+        `spec.datasets[${index}].hostPath: the center's DeviceProfile describes a site's files; remove this data set, and give its path with --dataset ${name}=PATH, or in the chart's datasets.${name}`,
       report !== undefined &&
         `spec.datasets[${index}].report: a site has no twins, because they would send the names of its devices; remove it`,
     ]),
@@ -129,6 +129,8 @@ function toSensorData(
 /** A profile must have a selector, and the center's own copy has a real one. */
 function describeSelection({ nodeSelector, includeSites }: DeviceProfileSpec): string[] {
   return Object.keys(nodeSelector).length > 0 || includeSites !== undefined
-    ? ['nodeSelector and includeSites have no effect here, because the profile applies to this site alone']
+    ? [
+        'nodeSelector and includeSites have no effect here, because the profile applies to this site alone; write nodeSelector: {}',
+      ]
     : []
 }

@@ -76,15 +76,15 @@ export function describeVersions(
   {
     objection,
     id,
-    isAssigned,
-  }: { objection: Objection | undefined; id: string | undefined; isAssigned: boolean },
+    isUnassigned,
+  }: { objection: Objection | undefined; id: string | undefined; isUnassigned: boolean },
 ): string {
   if (!active) return 'has no version here, so its actuators get only the fail-safe'
   const which = waiting?.version === active.version ? 'another version' : 'version'
   return [
     `has version ${active.version}, which ${objection ? `may not command, because ${OBJECTIONS[objection]}` : 'may command'}`,
     waiting && `${which} ${waiting.version} is held back`,
-    !isAssigned && 'the center no longer assigns it to this site',
+    isUnassigned && 'the center no longer assigns it to this site',
     id && `version ${active.version} has the decision ${id}`,
   ]
     .filter(Boolean)

@@ -1,5 +1,5 @@
 // Which versions may command the owner's actuators. The site sends these rules to its agent, which enforces them and
-// reports what it serves. Pure.
+// reports what it serves, and to its collector. Pure.
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import type { ModelFacts } from '#federation/sites/model-facts.ts'
 
@@ -23,6 +23,8 @@ export interface AgentRules {
   readonly commanding: Readonly<Record<string, CommandRule>>
   /** The UIDs of the models that the orders assign. The hub alone cannot remove them, as it would at a revocation. */
   readonly assigned: readonly string[]
+  /** The models that are known to have no version that may command. Their actuators get the fail-safe at once. */
+  readonly stopped?: readonly string[]
 }
 
 export type VersionSummary = Pick<
@@ -44,6 +46,10 @@ export type ServedVersions = Readonly<
     { readonly active?: ActiveVersion | undefined; readonly waiting?: VersionSummary | undefined }
   >
 >
+
+/** An agent that has not reported yet may be restarting, which must not stop the machines. */
+export const isStopped = (rule: CommandRule, active: ActiveVersion | undefined): boolean =>
+  active ? findObjection(rule, active) !== undefined : !rule.shape || rule.digests?.length === 0
 
 export type Objection = 'NoShape' | 'OtherShape' | 'NotAccepted' | 'Personalized'
 

@@ -6,19 +6,23 @@ import { runCollector } from '#edge-agent/collector/start.ts'
 import { withExclusiveDir } from '#edge-agent/state-dir/exclusive.ts'
 import { getPublicKey } from '#federation/privacy/masking/keys.ts'
 import type { CollectingJob, SiteWork } from './jobs.ts'
-import { AGENT_SOCKET, tellParentEvery } from './parent.ts'
+import { AGENT_SOCKET, type RulesInbox, tellParentEvery } from './parent.ts'
 
 const REPORT_MS = 5_000
 
 export async function collectAtSite(
   { plan, secretsFolder = '' }: CollectingJob,
-  { identity, paths }: SiteWork,
+  { identity, paths, rules }: SiteWork,
   { entry, log, now, random, shutdown: { signal } }: Context,
+  inbox: RulesInbox,
 ): Promise<never> {
+  let current = rules
+  inbox.follow((next) => (current = next))
   await mkdir(paths.readings, { recursive: true })
   return await withExclusiveDir(paths.readings, { log, signal, now }, () =>
     runCollector({
       configuration: parseCollectorConfig(plan.configuration),
+      isStopped: (model) => current?.stopped?.includes(model) === true,
       learned: new Map(plan.learned),
       // Client IDs derive from it, and must outlast an edit of the profile for the broker to keep the session.
       profile: getPublicKey('Ed25519', identity.secret),

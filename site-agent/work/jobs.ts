@@ -63,7 +63,7 @@ export interface SiteWork extends SiteConnection {
   readonly exitFile: string
   /** Stands for a pod's UID, so that work that has crashed is tried again after a restart of the site. */
   readonly run: string
-  /** Only for the agent of a site with a profile. Later messages replace them, so that it need not restart. */
+  /** For the agent and the collector. Later messages replace them, so that neither has to restart. */
   readonly rules?: AgentRules | undefined
 }
 

@@ -14,7 +14,7 @@ export function tellParentEvery(intervalMs: number, getMessage: () => object): v
   setInterval(() => tellParent(getMessage()), intervalMs).unref()
 }
 
-/** Keeps the parent's newest rules until the agent follows them. */
+/** Keeps the parent's newest rules until the job follows them. */
 export class RulesInbox {
   #newest: AgentRules | undefined
   #listener: ((rules: AgentRules) => void) | undefined

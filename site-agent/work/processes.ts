@@ -41,7 +41,8 @@ export class SiteProcesses {
   /** The last message of each child. */
   readonly #messages = new Map<string, unknown>()
   #rules: AgentRules | undefined
-  #agent: ChildProcess | undefined
+  /** The processes that follow the rules, by kind. */
+  readonly #followers = new Map<SiteJob['kind'], ChildProcess>()
   readonly #run = randomUUID()
 
   constructor(options: ProcessOptions) {
@@ -59,9 +60,10 @@ export class SiteProcesses {
     return this.#messages.get(name)
   }
 
-  /** Call before the agent's job is first given. */
+  /** Call before the jobs of the agent and the collector are first given. */
   setRules(rules: AgentRules | undefined): void {
-    if (digestValue(rules) !== digestValue(this.#rules)) this.#agent?.send(rules ?? NO_RULES, () => undefined)
+    if (digestValue(rules) !== digestValue(this.#rules))
+      for (const child of this.#followers.values()) child.send(rules ?? NO_RULES, () => undefined)
     this.#rules = rules
   }
 
@@ -111,8 +113,9 @@ export class SiteProcesses {
       return { exitCode, message }
     })
     child.on('message', (message) => this.#messages.set(name, message))
-    if (job.kind === 'serve') this.#agent = child
-    const rules = job.kind === 'serve' ? this.#rules : undefined
+    const follows = job.kind === 'serve' || job.kind === 'collect'
+    if (follows) this.#followers.set(job.kind, child)
+    const rules = follows ? this.#rules : undefined
     child.send({ ...connection, job, exitFile, run: this.#run, rules } satisfies SiteWork, () => undefined)
     return { exited, kill: (signal) => void child.kill(signal) }
   }

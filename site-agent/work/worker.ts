@@ -17,7 +17,7 @@ import { AGENT_SOCKET, RulesInbox, tellParentEvery } from './parent.ts'
 const VERSIONS_MS = 1_000
 
 export async function runSiteWorker(dependencies: Dependencies): Promise<never> {
-  // One listener stays, so that no change of the rules is lost while the agent's code loads.
+  // One listener stays, so that no change of the rules is lost while the job's code loads.
   const { promise, resolve } = Promise.withResolvers<SiteWork>()
   const inbox = new RulesInbox()
   process.on('message', (message: SiteWork | AgentRules) =>
@@ -56,8 +56,9 @@ async function runJob(work: SiteWork, context: Context, inbox: RulesInbox): Prom
   const { job, paths, run: pod } = work
   const { log, entry, random, now } = context
   const { signal } = context.shutdown
-  if (job.kind === 'collect' || work.rules) process.chdir(paths.root)
-  if (job.kind === 'collect') return await (await import('./collect.ts')).collectAtSite(job, work, context)
+  if (work.rules) process.chdir(paths.root)
+  if (job.kind === 'collect')
+    return await (await import('./collect.ts')).collectAtSite(job, work, context, inbox)
   const trust = await followFiles({
     what: "the center's keys",
     paths: [paths.trust],

@@ -9,11 +9,11 @@ import type { CollectionConfiguration, Sensor } from '../configuration.ts'
 import type { Actuator } from './settings.ts'
 import { getFixedDevice } from '../payloads/read.ts'
 import type { Predictors } from '../predictions/predictors.ts'
-import { ActuatorLoop } from './control-loop.ts'
+import { ActuatorLoop, type LoopOptions } from './control-loop.ts'
 import { DeviceList } from './device-list.ts'
 import type { Target } from './target.ts'
 
-export interface ActuatorsOptions {
+export interface ActuatorsOptions extends Pick<LoopOptions, 'isStopped'> {
   readonly configuration: CollectionConfiguration
   readonly node: string
   readonly predictors: Predictors
@@ -35,7 +35,7 @@ export class Actuators {
   readonly #loops: readonly RunningActuator[]
 
   constructor(options: ActuatorsOptions) {
-    const { configuration, createTarget, predictors } = options
+    const { configuration, createTarget, predictors, isStopped } = options
     this.#loops = configuration.actuators.flatMap((actuator) => {
       const predictor = predictors.open(actuator)
       if (!predictor) return []
@@ -43,7 +43,13 @@ export class Actuators {
       const roster = actuator.failSafe && new DeviceList(options.readingsFolder, actuator.name, options.log)
       const known = roster?.restored ?? []
       const isRestart = known.length > 0 || existsSync(options.getDatabasePath(sensor))
-      const loop = new ActuatorLoop({ actuator, predictor, target: createTarget(actuator), isRestart })
+      const loop = new ActuatorLoop({
+        actuator,
+        predictor,
+        target: createTarget(actuator),
+        isRestart,
+        isStopped,
+      })
       const device = getFixedDevice(sensor, options.node)
       if (device !== undefined) loop.register(device)
       for (const name of known) loop.register(name)

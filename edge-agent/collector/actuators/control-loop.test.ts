@@ -110,6 +110,14 @@ it("sends each device a command based on the prediction for that device's newest
   })
 })
 
+it('sends the fail-safe at once when the owner stops the model, without waiting for a row', async () => {
+  const loop = createLoop(SWITCH, { isStopped: (model) => model === 'city.traffic' && seconds === 2 })
+  await take(loop, 55)
+  for (const second of [1, 2, 3]) await tickAt(loop, second)
+  await take(loop, 55)
+  expect(timeline).toEqual(['0 on', '2 safe', '3 on'])
+})
+
 it('sends the fail-safe command to devices without predictions, and reports the cause', async () => {
   const loop = createLoop()
   await take(loop, 55)

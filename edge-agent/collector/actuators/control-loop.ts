@@ -23,6 +23,8 @@ export interface LoopOptions {
   readonly target: Target
   /** If set, assume that the previous process switched every device just before it exited. */
   readonly isRestart?: boolean
+  /** Whether the owner has stopped the model. Its last command must then not be repeated until the timeout. */
+  readonly isStopped?: ((model: string) => boolean) | undefined
 }
 
 interface Device {
@@ -146,12 +148,13 @@ export class ActuatorLoop implements Consumer {
 
   /** Sends the messages that are due after a timeout or a reconnect. Call several times a second. */
   tick(): void {
-    const { actuator, predictor, target, clock } = this.#options
+    const { actuator, predictor, target, clock, isStopped } = this.#options
     const nowMs = clock()
+    const timeoutAtMs = isStopped?.(actuator.model) ? Infinity : nowMs
     if (target.problem && !target.connection) this.#disconnectedMs = nowMs
     for (const [name, device] of this.#devices) {
       if (device.lag.takeProblem(nowMs)) this.#reportOutdated()
-      const state = applyTimeout(actuator, device.state, nowMs, name)
+      const state = applyTimeout(actuator, device.state, timeoutAtMs, name)
       if (state !== device.state) device.failSafeMs = nowMs
       this.#setState(name, device, state)
       // Do not resend a state that a pending backlog is about to replace.
