@@ -85,7 +85,8 @@ it.each([
     { datasets: { orders: { claim: 'logs', hostPath: '/srv' } } },
     'datasets.orders: set either claim or hostPath',
   ],
-  [{ profile: 'kind: EdgeModel' }, 'profile: its kind is not DeviceProfile; pass the file'],
+  [{ profile: '# a\n---\nkind: DeviceProfile\n---\nkind: Secret' }, 'the file has several objects'],
+  [{ profile: '# a\n---\nkind: EdgeModel' }, 'profile: its kind is not DeviceProfile; pass the file'],
   [
     { profile: 'profile.yaml' },
     /profile: error .+; pass the file of a DeviceProfile with --set-file profile=FILE/,

@@ -8,7 +8,11 @@
 {{- with .claim }}{{ $_ := set $volumes . (printf "data-%s" (sha256sum . | trunc 8)) }}{{ end }}
 {{- with .hostPath }}{{ $_ := set $directories (clean .) (printf "host-%s" (sha256sum (clean .) | trunc 8)) }}{{ end }}
 {{- end }}
-{{- $profile := .Values.profile | default "" | fromYaml }}
+{{- /* fromYaml reads only the first document, and a Secret in a later one must not reach the ConfigMap. */}}
+{{- $documents := list }}
+{{- range regexSplit "(?m)^---" (.Values.profile | default "") -1 }}{{ with fromYaml . }}{{ $documents = append $documents . }}{{ end }}{{ end }}
+{{- if gt (len $documents) 1 }}{{ fail "profile: the file has several objects; keep only the DeviceProfile" }}{{ end }}
+{{- $profile := first $documents | default dict }}
 {{- if and .Values.profile (ne (toString $profile.kind) "DeviceProfile") }}
 {{- fail (printf "profile: %s; pass the file of a DeviceProfile with --set-file profile=FILE" ($profile.Error | default "its kind is not DeviceProfile")) }}
 {{- end }}
@@ -29,9 +33,12 @@ spec:
   template:
     metadata:
       labels: {{ $labels }}
-      # A stricter policy must not wait for the kubelet to update its file. A profile does wait, so that the running
-      # site can reject an invalid one and go on.
-      annotations: { checksum/policy: {{ toJson .Values.policy | sha256sum | quote }} }
+      # A stricter policy, or an error in a profile, must not wait for the kubelet to update its file.
+      annotations:
+        checksum/policy: {{ toJson .Values.policy | sha256sum | quote }}
+        {{- with .Values.profile }}
+        checksum/profile: {{ sha256sum . | quote }}
+        {{- end }}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
