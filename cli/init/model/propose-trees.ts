@@ -63,7 +63,8 @@ function warnOfLeaves({
 }: Proposal): string[] {
   const leafRows = TREE_FIELDS.minLeafRows.parse(undefined)
   const means = [...groups].map(([node, count]) => ({
-    columns: dataset.fields.groupBy ?? [],
+    // Only a sensor has groups without groupBy.
+    columns: dataset.fields.groupBy ?? ['device'],
     rows: count > 0 ? Math.ceil((rows.get(node) ?? 0) / count) : 0,
   }))
   const [largest] = [...(largestGroup ? [largestGroup] : []), ...means].sort(
