@@ -82,11 +82,11 @@ export const PROFILE = {
     ),
     note: 'The reason also applies if the sensor configuration is too large.',
   },
-  SitesNotCollecting: {
+  SiteCollectorsFailing: {
     conditions: { Collecting: 'Warning' },
-    brief: 'a site does not collect',
+    brief: "a site's collector is missing or has a problem",
     advice: warning(
-      "A site's collector has a problem, or no selected site has a profile with sensors. The details stay at the site.",
+      "A site's sensor or actuator has a problem, or no selected site has a profile with sensors. The details stay at the site.",
       'Ask its owner to run tributary site status (docs/guides/plants.md).',
     ),
   },

@@ -144,7 +144,7 @@ it('collects before it is admitted, and trains on its readings with labels from 
   await reachCommands('slow', 'run')
   await eventually('the condition', async () => {
     const profile = await center.client.get(deviceProfiles, { namespace, name: 'plants' })
-    return profile && findCondition(profile, 'Collecting')?.message === '1 of 1 sites collect readings'
+    return profile && findCondition(profile, 'Collecting')?.message === '1 of 1 sites run a collector'
   })
 })
 
@@ -155,7 +155,9 @@ it('keeps the accepted version when the center pushes, rolls back, deletes and r
   await eventually('the center to see why', async () => {
     const model = await center.client.get(edgeModels, { namespace, name: 'wear' })
     const { status } = (await center.client.get(sites, { name: 'north' })) ?? {}
-    return /"Held".+AwaitingAcceptance/.test(JSON.stringify([model?.status, status?.problems]))
+    return /held by the site's owner.+AwaitingAcceptance/.test(
+      JSON.stringify([model?.status, status?.problems]),
+    )
   })
   await center.apply(namespace, wearModel('second', undefined, { rollout: { version: 1 } }))
   await showStatus('2, which may command; version 1 is held')

@@ -38,13 +38,16 @@ function evaluateSites(sites: readonly NodeView[]): ConditionState {
     None: without = [],
   } = Object.groupBy(sites, ({ site }) => site?.collector ?? 'None')
   const clauses = Object.entries({
-    'a problem with the collector': failing,
+    'a problem with a sensor or actuator': failing,
     'no profile with sensors': without,
   })
     .filter(([, found]) => found.length > 0)
     .map(([problem, found]) => `${problem}: ${formatList(found.map(({ name }) => name))}`)
-  const message = [`${running.length} of ${sites.length} sites collect readings`, ...clauses].join('; ')
-  if (failing.length > 0 || running.length === 0) return falseVerdict('SitesNotCollecting', message)
+  const message = [
+    `${sites.length - without.length} of ${sites.length} sites run a collector`,
+    ...clauses,
+  ].join('; ')
+  if (failing.length > 0 || running.length === 0) return falseVerdict('SiteCollectorsFailing', message)
   return { status: 'True', reason: 'Collecting', message }
 }
 

@@ -33,13 +33,13 @@ describe('decide() for a DeviceProfile', () => {
   })
 
   it.each([
-    [[], ['Running', undefined], 'Collecting', '1 of 2 sites collect readings; no profile with sensors: s1'],
-    [[], [undefined], 'SitesNotCollecting', '0 of 1 sites collect readings; no profile with sensors: s0'],
+    [[], ['Running', undefined], 'Collecting', '1 of 2 sites run a collector; no profile with sensors: s1'],
+    [[], [undefined], 'SiteCollectorsFailing', '0 of 1 sites run a collector; no profile with sensors: s0'],
     [
       ['a'],
       ['Failing', undefined],
-      'SitesNotCollecting',
-      '0 of 1 sites collect readings; a problem with the collector: s0',
+      'SiteCollectorsFailing',
+      '1 of 1 sites run a collector; a problem with a sensor or actuator: s0',
     ],
   ] as const)(
     'with the nodes %j and sites whose collectors are %j, reports %s',

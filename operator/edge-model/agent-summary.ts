@@ -165,7 +165,12 @@ function diagnoseReport(input: AgentInput, agent: AgentState, fetcher?: PodView)
   }
   if (hasLoaded(agent, latest)) return undefined
   const isAllowed = versions.some((each) => hasLoaded(agent, each))
-  const hold = { isOverridden: held !== 0, overriddenSince: formatTimestamp(held), hasHoldLabel }
+  const hold = {
+    isOverridden: held !== 0,
+    overriddenSince: formatTimestamp(held),
+    hasHoldLabel,
+    isSite: node.site !== undefined,
+  }
   return classifyVersion({ version, targetVersion: latest.version, isAllowed, failure, ...hold })
 }
 

@@ -137,7 +137,7 @@ const PROFILE: Texts = {
   ValuesUnavailable: 'values unavailable',
   CameraFrozen: 'camera frozen',
   PayloadMismatch: 'payload mismatch',
-  SitesNotCollecting: 'a site does not collect',
+  SiteCollectorsFailing: "a site's collector is missing or has a problem",
   NoReadings: 'no device sends readings',
   DiskFull: 'disk full',
   StoreFailed: 'cannot store readings',

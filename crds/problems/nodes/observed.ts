@@ -53,6 +53,7 @@ export interface VersionFacts {
   isOverridden: boolean
   overriddenSince?: string
   hasHoldLabel: boolean
+  isSite?: boolean
 }
 
 /** Why the scheduler would not place a pod on a Ready node. */
@@ -227,10 +228,12 @@ export const OBSERVED = {
     ),
   },
   Held: {
-    message: ({ isOverridden, overriddenSince = '', version }: VersionFacts, wording: Wording) =>
-      wording === 'Status'
-        ? `held by ${isOverridden ? `a local override since ${overriddenSince}` : `the label ${HOLD_LABEL}`}; serving version ${version}`
-        : `held by ${isOverridden ? 'a local override' : "the node's hold label"}`,
+    message: ({ isOverridden, overriddenSince = '', isSite, version }: VersionFacts, wording: Wording) => {
+      if (wording !== 'Status')
+        return `held by ${isOverridden ? 'a local override' : "the node's hold label"}`
+      const local = isSite ? "the site's owner" : `a local override since ${overriddenSince}`
+      return `held by ${isOverridden ? local : `the label ${HOLD_LABEL}`}; serving version ${version}`
+    },
     traits: ['Behind', 'Benign', 'Weak'],
     brief: '{node} is held at its version',
     agent: info(

@@ -105,7 +105,8 @@ export function findProfileCause(problem: NodeProblem, subject: Case): Finding |
     const root = findRoot(context, toNeighborKey(scope, 'DeviceProfile', name), ['NodesNotReady'])
     return root && { ...escalate(root, advice.severity), nodes }
   }
-  if (reason !== 'DatasetUnreadable') return undefined
+  // A site has its own paths.
+  if (reason !== 'DatasetUnreadable' || details.isSite) return undefined
   const { dataset } = campaign.spec
   const path = formatPaths(profile, campaign, context)
   const object = { ...scope.object, kind: 'DeviceProfile', name } as const

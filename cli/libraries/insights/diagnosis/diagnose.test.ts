@@ -163,6 +163,16 @@ describe('failing nodes', () => {
     expect(diagnose(fleet({ campaigns }))[0]?.next).toContain('/srv/digits.csv')
   })
 
+  it("does not name the center's path for a site", () => {
+    const campaign = reconciled(inRound(unreadable))
+    const participants = campaign.status?.participants?.map((each) => ({
+      ...each,
+      details: { isSite: true },
+    }))
+    const campaigns = [{ ...campaign, status: { ...campaign.status, participants } }]
+    expect(diagnose(fleet({ campaigns }))[0]?.next).toContain("Ask the site's owner")
+  })
+
   const withOffline = (count: number) => [
     ...NODES.map((name) => aNode(name)),
     ...Array.from({ length: count }, (_, index) => aNode(`0-${index}`, { ready: 'Unknown' })),
