@@ -66,7 +66,10 @@ export function planFirstRound(spec: object): CampaignPlan {
 export function assignToSite(spec: object): SiteAssignment {
   const sources = {
     campaigns: { list: () => [{ metadata: metadata('digits'), spec: aCampaign(spec).spec }] },
-    models: { get: () => ({ metadata: metadata('model'), spec: EdgeModelSpec.parse(minimalModel().spec) }) },
+    models: {
+      list: () => [],
+      get: () => ({ metadata: metadata('model'), spec: EdgeModelSpec.parse(minimalModel().spec) }),
+    },
     profiles: { get: () => ({ metadata: metadata('gateway'), spec: PROFILE }) },
   } as unknown as Parameters<typeof listAssignments>[0]
   const site = { metadata: metadata('clinic', { labels: { site: 'north' } }), spec: { namespaces: ['city'] } }
