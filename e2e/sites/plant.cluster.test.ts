@@ -176,6 +176,10 @@ it('gives the fail-safe when the classes change, until the owner accepts the cha
   await accept('now:    "fails", "ok"')
   const id = await accept('version 1')
   await reachCommands('slow', 'slow')
+  await eventually(
+    'the site to see the switch',
+    async () => (await site.readStatus())?.acceptances?.includes(firstId) === false,
+  )
   await expect(site.command('deny', firstId)).rejects.toThrow('has been superseded')
   await site.command('deny', id)
   await reachCommands('stop', 'stop')
