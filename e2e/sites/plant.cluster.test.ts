@@ -60,7 +60,7 @@ const reachCommands = (hot: string, cold: string) =>
     return Promise.resolve(last(HOT) === hot && last(COLD) === cold && plant.commands.length)
   })
 
-/** A state is repeated each second, so this outlasts failSafe.afterSeconds. */
+/** A state is repeated each second, so this leaves the site some seconds to do the wrong thing. */
 const awaitMoreCommands = (count = plant.commands.length + 12) =>
   eventually('more commands', () => Promise.resolve(plant.commands.length >= count))
 
@@ -166,6 +166,7 @@ it('keeps the accepted version when the center pushes, rolls back, deletes and r
   await center.apply(namespace, wearModel('second'))
   await showStatus('2, which may command; version 1 is held')
   await awaitMoreCommands()
+  await showStatus('2, which may command')
   expect(listPayloads(start)).toEqual(OBEYED)
 })
 
@@ -188,7 +189,8 @@ it('gives the fail-safe when the classes change, until the owner accepts the cha
 })
 
 it('goes on after a revocation, and after a restart without a link', async () => {
-  await site.setPolicy({})
+  // No acceptance holds the model from here on. Another value of `messages` would restart the agent.
+  await site.setPolicy({ messages: 'Full' })
   const start = plant.commands.length
   await center.kubectl(['delete', 'site', 'north'])
   await eventually('the revocation', async () =>

@@ -54,7 +54,7 @@ export function ownerProfile(address: string, spec: object = {}): Manifest {
     switchOn: { atLeast: 1, payload: 'slow' },
     switchOff: { below: 1, payload: 'run' },
     repeatSeconds: 1,
-    failSafe: { afterSeconds: 4, payload: 'stop' },
+    failSafe: { afterSeconds: 60, payload: 'stop' },
   }
   return toResource('DeviceProfile', 'pumps', {
     nodeSelector: {},
