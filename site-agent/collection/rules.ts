@@ -1,5 +1,6 @@
 // Which versions may command the owner's actuators. The site sends these rules to its agent, which enforces them and
 // reports what it serves, and to its collector. Pure.
+import { isDeepStrictEqual } from 'node:util'
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import type { ModelFacts } from '#federation/sites/model-facts.ts'
 
@@ -64,12 +65,12 @@ export function findObjection({ shape, digests }: CommandRule, active: ActiveVer
 function fitsShape({ columns, rows, classes }: ActiveVersion['declared'], shape: ModelShape): boolean {
   const fitsInput =
     columns.length === 0 ||
-    (areSame(columns.toSorted(), shape.columns.toSorted()) && rows === (shape.window?.rows ?? 1))
-  return fitsInput && (classes.length === 0 || shape.classes.length === 0 || areSame(classes, shape.classes))
+    (isDeepStrictEqual(columns.toSorted(), shape.columns.toSorted()) && rows === (shape.window?.rows ?? 1))
+  return (
+    fitsInput &&
+    (classes.length === 0 || shape.classes.length === 0 || isDeepStrictEqual(classes, shape.classes))
+  )
 }
-
-const areSame = (one: readonly string[], other: readonly string[]): boolean =>
-  one.length === other.length && one.every((name, index) => name === other[index])
 
 /** Whether the accepted version stays in place of `next`, or in place of any other if that is undefined. */
 export function isHeld(

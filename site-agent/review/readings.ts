@@ -1,5 +1,6 @@
 // Decides how the center may read a sensor's readings. The owner's profile fixes their layout, and the column with the
 // names of the devices only keeps their windows apart. Pure.
+import { isDeepStrictEqual } from 'node:util'
 import type { DatasetConfiguration } from '#data-readers/configuration.ts'
 import { toLooseName } from '#data-readers/table/match-columns.ts'
 import { type Terms, digestValue } from '#federation/sites/documents.ts'
@@ -40,7 +41,7 @@ export function getSensorSettings(
     : findOtherLayout(sensor, data)
   if (problem) throw new Refusal(`data set ${dataset} is a sensor's readings at the site, so ${problem}`)
   const { layout, calendar, labelColumns, minCellCount } = sensor
-  const hasLabels = digestValue(data['labelColumns'] ?? []) !== digestValue([])
+  const hasLabels = !isDeepStrictEqual(data['labelColumns'] ?? [], [])
   return {
     ...layout,
     ...(calendar && { calendar }),
