@@ -9,10 +9,10 @@ import type { Proposal } from '../init/proposal.ts'
 import { Question } from '../init/question.ts'
 import { MODEL_FILE } from '../init/render.ts'
 import { findSource } from '../init/sources.ts'
-import { isTableFile } from '../init/tables/locate.ts'
-import { readSignature } from '../init/tables/match-model.ts'
-import { readTables } from '../init/tables/read.ts'
-import { proposeForTables } from '../init/tables/propose.ts'
+import { isTableFile } from '../init/files/locate.ts'
+import { readSignature } from '../init/columns/match-model.ts'
+import { readTables } from '../init/files/read.ts'
+import { proposeForTables } from '../init/columns/propose.ts'
 
 const LABEL_NAME = /^(?:labels?|target|class|y)$/i
 

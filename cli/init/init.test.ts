@@ -18,7 +18,7 @@ import { planWithoutManifests } from '../data/without-manifests.ts'
 import { init } from './init.ts'
 import { buildModel } from './model/build-model.ts'
 import { nameSources } from './sources.ts'
-import { readTable } from '#data-readers/cells/read-table.ts'
+import { readColumnTable } from '#data-readers/cells/read-cells.ts'
 
 let dir: string
 let folder: string
@@ -49,7 +49,7 @@ const readLines = (node: string): string[] =>
 
 describe('reading', () => {
   const read = (path: string, kept: number, counted: number) =>
-    readTable(
+    readColumnTable(
       { path, isDirectory: path === dir },
       { files: '**/*.csv', label: 'y', expandsArrays: false, budget: { kept, counted } },
     )

@@ -1,7 +1,7 @@
 // Reads a data set as the site's policy shows it to the center, and describes it.
 import { convertCells } from '#data-readers/cells/convert.ts'
 import { NO_GROUP, PERSON, toPlain } from '#data-readers/cells/names.ts'
-import { readTable } from '#data-readers/cells/read-table.ts'
+import { readColumnTable } from '#data-readers/cells/read-cells.ts'
 import type { Cells, ColumnTable } from '#data-readers/cells/table.ts'
 import { withoutUnits } from '#data-readers/cells/units.ts'
 import { listFiles } from '#data-readers/files/list-files.ts'
@@ -142,7 +142,7 @@ async function readCells(
   }
   const hasHeader = await checkHeader(paths[0] ?? path, options)
   const read = withoutUnits(
-    await readTable({ path: files ? dir : path, isDirectory: Boolean(files) }, options),
+    await readColumnTable({ path: files ? dir : path, isDirectory: Boolean(files) }, options),
   )
   const prepare = (name: string, cells: Cells): Cells => ({
     ...cells,

@@ -1,5 +1,5 @@
 // Keeps a row of data from passing as the columns' names, which a description shows whole.
-import { listColumns, readLines, type ReadOptions } from '#data-readers/cells/read-table.ts'
+import { listColumns, readLines, type ReadOptions } from '#data-readers/cells/read-cells.ts'
 import type { Cells, ColumnTable } from '#data-readers/cells/table.ts'
 import { MismatchError } from '#data-readers/table/errors.ts'
 import { parseNumber } from '#data-readers/table/parse-cell.ts'

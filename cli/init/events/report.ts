@@ -6,7 +6,7 @@ import { readCampaignFolder } from '#local/folder/campaign-folder.ts'
 import { getCandidates } from '#simulation/candidates.ts'
 import { toConfiguration } from '#simulation/fleet/tables.ts'
 import type { Proposal } from '../proposal.ts'
-import { formatCells } from '../tables/profile.ts'
+import { formatCells } from '../columns/profile.ts'
 import { BEGINS_LATE } from '#data-readers/windows/delayed-labels.ts'
 
 export type Remarks = Pick<Proposal, 'notes' | 'warnings'>

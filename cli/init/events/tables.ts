@@ -1,9 +1,9 @@
 // Prepares files of readings whose label comes from the log of `--events`.
 import type { Proposal } from '../proposal.ts'
 import type { Request } from '../settings.ts'
-import { profileColumns } from '../tables/profile.ts'
-import type { Tables } from '../tables/propose.ts'
-import { findColumn } from '../tables/target.ts'
+import { profileColumns } from '../columns/profile.ts'
+import type { Tables } from '../columns/propose.ts'
+import { findColumn } from '../columns/target.ts'
 import { type EventLog, matchMachines, mayNameMachines } from './log.ts'
 import { hasOffset, withEvents } from './propose.ts'
 

@@ -11,16 +11,16 @@ import { DEFAULT_LISTEN_SECONDS } from '../flags.ts'
 import { extendCampaign, type Proposal } from '../proposal.ts'
 import { Question } from '../question.ts'
 import type { Request } from '../settings.ts'
-import { readSignature } from '../tables/match-model.ts'
-import { getQuantile } from '../tables/order.ts'
+import { readSignature } from '../columns/match-model.ts'
+import { getQuantile } from '../columns/order.ts'
 import type { Prepare } from '../tables/prepare.ts'
-import { formatCells, type Profile, profileColumns } from '../tables/profile.ts'
-import { proposeForColumns } from '../tables/propose-files.ts'
-import { findColumn } from '../tables/target.ts'
+import { formatCells, type Profile, profileColumns } from '../columns/profile.ts'
+import { proposeForColumns } from '../tables/propose.ts'
+import { findColumn } from '../columns/target.ts'
 import type { Entry } from '../write-folder.ts'
 import { proposeActuator } from './actuator.ts'
 import { type Endpoint, parseEndpoint } from './address.ts'
-import { formatHeard, type Heard } from './heard.ts'
+import { formatSensor, type ProposedSensor } from './sensor.ts'
 import type { InitContext, Listening } from './progress.ts'
 import { DEVICE, encodeWords, TIME, toTables } from './table.ts'
 import { toId } from '#data-readers/windows/group-spelling.ts'
@@ -32,7 +32,7 @@ const MAX_START_DEADLINE_SECONDS = 2_592_000
 
 interface Live {
   readonly endpoint: Endpoint
-  readonly heard: Heard
+  readonly observed: ProposedSensor
   readonly nodes: ReadonlyMap<string, ColumnTable>
   readonly columns: readonly Profile[]
   readonly log: EventLog | undefined
@@ -43,21 +43,21 @@ export async function listen(name: string, request: Request, context: InitContex
   const endpoint = await parseEndpoint(request)
   checkSettings(request)
   const log = await readEventLog(name, request)
-  const heard = await hear(endpoint, request, {
+  const observed = await proposeSensor(endpoint, request, {
     seconds: request.listen ?? DEFAULT_LISTEN_SECONDS,
     ...context,
   })
-  context.show(formatHeard(heard))
-  const silent = [...heard.rows].flatMap(([node, rows]) => (rows.length === 0 ? node : []))
+  context.show(formatSensor(observed))
+  const silent = [...observed.rows].flatMap(([node, rows]) => (rows.length === 0 ? node : []))
   if (silent.length > 0)
     throw new Error(
       withHints(
         `--data: no row was complete on the node ${silent.join(', ')}; retained messages make none`,
-        heard,
+        observed,
       ),
     )
-  const nodes = toTables(heard)
-  const live = { endpoint, heard, nodes, log, columns: profileColumns([...nodes.values()]) }
+  const nodes = toTables(observed)
+  const live = { endpoint, observed, nodes, log, columns: profileColumns([...nodes.values()]) }
   return async (_name, answered, model) =>
     await Promise.resolve({
       proposal: withSensor(name, proposeModel(name, live, answered, model), live, answered),
@@ -79,24 +79,29 @@ function checkSettings({ given: { settings } }: Request): void {
 }
 
 /** Each protocol's library is large, so only the one in use is loaded. */
-async function hear(
+async function proposeSensor(
   { address, topic, secret: files }: Endpoint,
   request: Request,
   listening: Listening,
-): Promise<Heard> {
+): Promise<ProposedSensor> {
   const secret = toSecret(SECRET_KEYS.map((key) => files.get(key)))
   if (topic === undefined)
-    return await (await import('./opcua/hear.ts')).hearServer(address, secret, request, listening)
-  const [{ record }, { hearMessages, toFilter }] = await Promise.all([
+    return await (await import('./opcua/propose.ts')).proposeForServer(address, secret, request, listening)
+  const [{ record }, { proposeForMessages, toFilter }] = await Promise.all([
     import('./mqtt/record.ts'),
-    import('./mqtt/hear.ts'),
+    import('./mqtt/propose.ts'),
   ])
-  return hearMessages(address, topic, await record(address, toFilter(topic), secret, listening), request)
+  return proposeForMessages(
+    address,
+    topic,
+    await record(address, toFilter(topic), secret, listening),
+    request,
+  )
 }
 
 /** The user may name a field by its path. */
-function findProperty({ heard, columns }: Live, flag: string, text: string): Profile {
-  const { name = text } = heard.fields.find(({ property }) => property.field === text)?.property ?? {}
+function findProperty({ observed, columns }: Live, flag: string, text: string): Profile {
+  const { name = text } = observed.fields.find(({ property }) => property.field === text)?.property ?? {}
   return findColumn(
     flag,
     name,
@@ -116,7 +121,7 @@ function proposeModel(
   { group: _group, ...request }: Request,
   model: Uint8Array | undefined,
 ): Proposal {
-  const { nodes, heard, log } = live
+  const { nodes, observed, log } = live
   const label = findLabel(live, request)
   const { calendar } = request.given.settings
   const flags = {
@@ -139,11 +144,11 @@ function proposeModel(
     return withLog(name, { ...proposal, warnings: [...unseen, ...proposal.warnings] }, live, request)
   } catch (error) {
     if (error instanceof Question) throw error
-    throw new Error(withHints(getErrorMessage(error), heard), { cause: error })
+    throw new Error(withHints(getErrorMessage(error), observed), { cause: error })
   }
 }
 
-function withHints(problem: string, { notes, warnings }: Heard): string {
+function withHints(problem: string, { notes, warnings }: ProposedSensor): string {
   const remarks = [...notes, ...warnings].map((text) => `Warning: ${text}`)
   return [problem, 'If a value or a machine was missing or did not change, raise --listen', ...remarks].join(
     '. ',
@@ -153,7 +158,7 @@ function withHints(problem: string, { notes, warnings }: Heard): string {
 /** Such a label would lose exactly its faults. */
 function findLabel(live: Live, { label, draft }: Request): Profile | undefined {
   const found = label === undefined ? undefined : findProperty(live, '--label', label)
-  const { strayWords = [] } = live.heard.fields.find(({ property }) => property.name === found?.name) ?? {}
+  const { strayWords = [] } = live.observed.fields.find(({ property }) => property.name === found?.name) ?? {}
   if (strayWords.length === 0 || draft) return found
   throw new Error(
     `--label ${label}: it has both numbers and words such as ${formatCells(strayWords)}; add --draft, and map each word to a number in the property's values`,
@@ -163,13 +168,13 @@ function findLabel(live: Live, { label, draft }: Request): Profile | undefined {
 function withLog(
   name: string,
   proposal: Proposal,
-  { log, heard, columns }: Live,
+  { log, observed, columns }: Live,
   { given }: Request,
 ): Proposal {
   if (!log) return proposal
   const machines = matchMachines(
     log,
-    columns.filter((column) => heard.hasDevices && column.name === DEVICE),
+    columns.filter((column) => observed.hasDevices && column.name === DEVICE),
   )
   const ids = listIds(machines.readings)
   const note = `${countEvents(machines.log, ids)} of the log's ${countEvents(machines.log)} events are of machines that init heard. None has readings yet: only events after collecting begins give labels, so keep the file up to date`
@@ -182,13 +187,13 @@ function withLog(
 }
 
 function withSensor(name: string, proposal: Proposal, live: Live, { given, ignore = [] }: Request): Proposal {
-  const { heard, endpoint, log, columns } = live
+  const { observed, endpoint, log, columns } = live
   const ignored = new Set(ignore.map((text) => findProperty(live, '--ignore', text).name))
   const { model, properties } = encodeWords(
     proposal.model,
-    heard.fields.map(({ property }) => property).filter((each) => !ignored.has(each.name)),
+    observed.fields.map(({ property }) => property).filter((each) => !ignored.has(each.name)),
   )
-  const { mqtt, opcua, stepSeconds, ...others } = heard.sensor.fields
+  const { mqtt, opcua, stepSeconds, ...others } = observed.sensor.fields
   const secretRef = endpoint.secret.size > 0 ? { name } : undefined
   const connection = { mqtt: mqtt && { ...mqtt, secretRef }, opcua: opcua && { ...opcua, secretRef } }
   const sensor = {
@@ -200,7 +205,7 @@ function withSensor(name: string, proposal: Proposal, live: Live, { given, ignor
     retentionSeconds: log && YEAR_SECONDS,
   }
   const comments = {
-    ...heard.sensor.comments,
+    ...observed.sensor.comments,
     properties:
       'The fields that init heard. A word that values does not list is dropped, and counted as invalidValue.',
     ...(log && { retentionSeconds: 'Failures are rare, so the readings are kept for a year.' }),
@@ -212,7 +217,7 @@ function withSensor(name: string, proposal: Proposal, live: Live, { given, ignor
   const byFrequency = counts && [...counts].sort(([, one], [, other]) => other - one).map(([text]) => text)
   const rowSeconds =
     stepSeconds ??
-    (getQuantile(heard.fields.map(({ intervalMs }) => intervalMs).filter(Number.isFinite)) / 1000 || 0)
+    (getQuantile(observed.fields.map(({ intervalMs }) => intervalMs).filter(Number.isFinite)) / 1000 || 0)
   const dataset = {
     fields: { sensor: name, calendar: calendar && { ...(timeZone && { timeZone }), ...calendar } },
     comments: {
@@ -231,8 +236,8 @@ function withSensor(name: string, proposal: Proposal, live: Live, { given, ignor
       dataset,
       sensor: { fields: sensor, comments },
       example: proposeActuator({ ...proposal, model }, { name, sensor, rowSeconds, byFrequency }),
-      notes: [...heard.notes, ...proposal.notes],
-      warnings: [...heard.warnings, ...proposal.warnings],
+      notes: [...observed.notes, ...proposal.notes],
+      warnings: [...observed.warnings, ...proposal.warnings],
     },
     waiting,
   )

@@ -3,13 +3,13 @@ import { type ColumnTable, toCells } from '#data-readers/cells/table.ts'
 import { normalizeClass } from '#data-readers/table/classes.ts'
 import type { Row } from '#edge-agent/collector/row.ts'
 import type { Proposal } from '../proposal.ts'
-import type { Heard, PropertyFields } from './heard.ts'
+import type { ProposedSensor, PropertyFields } from './sensor.ts'
 
 export const TIME = 'time'
 export const DEVICE = 'device'
 const MAX_CELLS = 1_000_000
 
-export function toTables({ rows, fields }: Heard): Map<string, ColumnTable> {
+export function toTables({ rows, fields }: ProposedSensor): Map<string, ColumnTable> {
   const toTable = (all: readonly Row[]): ColumnTable => {
     // The first and last rows of a device may lack values only because listening began or ended.
     const trimmed = [...Map.groupBy(all, ({ device }) => device).values()].flatMap((own) => {

@@ -7,9 +7,9 @@ import {
   type Profile,
   profileColumns,
   toNumber,
-} from '../tables/profile.ts'
+} from '../columns/profile.ts'
 import { toCells } from '#data-readers/cells/table.ts'
-import { findColumn, type Target, type TargetFlags, toNumbers } from '../tables/target.ts'
+import { findColumn, type Target, type TargetFlags, toNumbers } from '../columns/target.ts'
 import { guessLabel } from './layouts/label-table.ts'
 import type { Layout } from './layouts/layout.ts'
 

@@ -11,9 +11,9 @@ import {
   type ModelFields,
   type Proposal,
 } from '../proposal.ts'
-import type { Grouping } from '../tables/grouping.ts'
-import { chooseGroup } from '../tables/groups.ts'
-import { describeColumn } from '../tables/inputs.ts'
+import type { Grouping } from '../columns/grouping.ts'
+import { chooseGroup } from '../columns/groups.ts'
+import { describeColumn } from '../columns/inputs.ts'
 import {
   countScores,
   fitOutput,
@@ -21,9 +21,9 @@ import {
   noteGuesses,
   type Port,
   type Signature,
-} from '../tables/match-model.ts'
-import { formatNames, type Profile } from '../tables/profile.ts'
-import { proposeScoring, type TargetFlags } from '../tables/target.ts'
+} from '../columns/match-model.ts'
+import { formatNames, type Profile } from '../columns/profile.ts'
+import { proposeScoring, type TargetFlags } from '../columns/target.ts'
 import { chooseGoal, listDeclared } from './goal.ts'
 import type { Layout } from './layouts/layout.ts'
 import { FILES, type MediaSet } from './sets.ts'

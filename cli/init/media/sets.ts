@@ -15,7 +15,7 @@ import { listExports } from '#data-readers/folders/labels/label-studio.ts'
 import { adviseByName } from '#data-readers/unsupported/formats.ts'
 import type { Settings } from '../settings.ts'
 import { withPath } from '../sources.ts'
-import { getQuantile } from '../tables/order.ts'
+import { getQuantile } from '../columns/order.ts'
 import { recognizeLayout, UNKNOWN } from './layouts/index.ts'
 import {
   isMostlyNested,

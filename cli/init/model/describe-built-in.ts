@@ -1,7 +1,7 @@
 // Adapts a proposal to the built-in model.
 import { sum, sumBy } from '#util/sum.ts'
 import type { Proposal } from '../proposal.ts'
-import { toNumber } from '../tables/profile.ts'
+import { toNumber } from '../columns/profile.ts'
 import type { ColumnTable } from '#data-readers/cells/table.ts'
 
 export function describeBuiltIn(proposal: Proposal, tables: Iterable<ColumnTable>): Proposal {

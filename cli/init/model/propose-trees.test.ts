@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { toCells } from '#data-readers/cells/table.ts'
-import { proposeForTables } from '../tables/propose.ts'
-import type { TargetFlags } from '../tables/target.ts'
+import { proposeForTables } from '../columns/propose.ts'
+import type { TargetFlags } from '../columns/target.ts'
 import { withTrees } from './propose-trees.ts'
 
 type Columns = Record<string, (row: number) => string | number>

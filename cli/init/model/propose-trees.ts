@@ -2,7 +2,7 @@
 import { TREE_FIELDS } from '#federation/trees/settings.ts'
 import { sum } from '#util/sum.ts'
 import { type CampaignFields, type Commented, extendCampaign, type Proposal } from '../proposal.ts'
-import { formatCells } from '../tables/profile.ts'
+import { formatCells } from '../columns/profile.ts'
 
 const TREES = { usual: 100, most: 300 }
 /** From this many rows on, trees often still improve after 100 rounds. Otherwise until.patience ends the campaign. */

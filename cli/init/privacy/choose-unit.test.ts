@@ -7,8 +7,8 @@ import { readFolderManifests } from '#local/folder/campaign-folder.ts'
 import { Random } from '#training/random.ts'
 import type { InitFlags } from '../flags.ts'
 import { init } from '../init.ts'
-import { proposeForTables } from '../tables/propose.ts'
-import type { TargetFlags } from '../tables/target.ts'
+import { proposeForTables } from '../columns/propose.ts'
+import type { TargetFlags } from '../columns/target.ts'
 
 /** The numbers of a row's units. They differ between nodes. */
 interface Row {

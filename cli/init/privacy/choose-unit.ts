@@ -1,9 +1,9 @@
 // Decides which of a table's identifiers is the person, whom `--epsilon` must protect.
 import { isNamedLikeSubject, NO_GROUP } from '#data-readers/cells/names.ts'
 import { sum } from '#util/sum.ts'
-import type { Grouping, GroupRequest } from '../tables/grouping.ts'
-import { formatNames, type Profile } from '../tables/profile.ts'
-import { MANY_SUBJECTS } from '../tables/subjects.ts'
+import type { Grouping, GroupRequest } from '../columns/grouping.ts'
+import { formatNames, type Profile } from '../columns/profile.ts'
+import { MANY_SUBJECTS } from '../columns/subjects.ts'
 import { findIdentifiers, type Identifier, staysEqual } from './identifiers.ts'
 
 /**

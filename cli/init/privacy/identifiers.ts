@@ -4,7 +4,7 @@ import { isNamedLikeSubject, PERSON, toPlain } from '#data-readers/cells/names.t
 import { listSteps } from '#data-readers/cells/table.ts'
 import { spreadIndices } from '#simulation/fleet/listed-files.ts'
 import { sumBy } from '#util/sum.ts'
-import { type Profile, toNumber } from '../tables/profile.ts'
+import { type Profile, toNumber } from '../columns/profile.ts'
 import {
   findSubjects,
   isCounter,
@@ -12,7 +12,7 @@ import {
   MANY_SUBJECTS,
   MIN_UNSHARED,
   QUANTITY,
-} from '../tables/subjects.ts'
+} from '../columns/subjects.ts'
 
 type Repeat = readonly [node: number, firstRow: number, row: number]
 

@@ -4,7 +4,7 @@ import { sum, sumBy } from '#util/sum.ts'
 import { formatList } from '#util/text/shorten.ts'
 import type { ModelChoice } from '../model/choose-model.ts'
 import type { CampaignFields, Commented, Proposal } from '../proposal.ts'
-import { withFixedScales } from '../tables/scales.ts'
+import { withFixedScales } from '../columns/scales.ts'
 import { chooseSteps, type StepsRequest } from './choose-steps.ts'
 
 /** At epsilon 1, tables with a dozen columns needed about this many groups. */

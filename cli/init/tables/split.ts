@@ -4,9 +4,9 @@ import { parseTimeOfDay } from '#data-readers/time/parse-time.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
 import type { DatasetFields, Proposal } from '../proposal.ts'
 import { toNodeNames } from '../sources.ts'
-import { createParser } from './profile.ts'
+import { createParser } from '../columns/profile.ts'
 import { selectRows, shuffle, type ColumnTable } from '#data-readers/cells/table.ts'
-import { findColumn } from './target.ts'
+import { findColumn } from '../columns/target.ts'
 
 const MAX_NODES = 100
 

@@ -4,7 +4,7 @@ import { isSparkplugTopic } from '#edge-agent/collector/payloads/sparkplug.ts'
 import { formatList } from '#util/text/shorten.ts'
 import { toName } from '../../sources.ts'
 import { MOST, type Values } from './roles.ts'
-import type { Sighting } from './sightings.ts'
+import type { DecodedReading } from './readings.ts'
 
 export interface Layout {
   /** The topic's levels, with placeholders. */
@@ -15,7 +15,7 @@ export interface Layout {
 }
 
 export interface Traffic {
-  readonly sightings: readonly Sighting[]
+  readonly readings: readonly DecodedReading[]
   readonly context: Values
   /** The paths that may be properties. */
   readonly paths: ReadonlySet<string>
@@ -25,7 +25,7 @@ export interface Traffic {
   readonly group: string | undefined
 }
 
-type Key = (sighting: Sighting) => unknown
+type Key = (reading: DecodedReading) => unknown
 
 /** A last level that does not tell what the value means. */
 const ANY_VALUE = /^(?:value|val|v|state)$/i
@@ -35,10 +35,10 @@ export const DEVICE_NAME =
 const VAGUE_NAME = /(?:^|\.)(?:id|name|source|pump|motor)$/i
 
 /** Replaces # by the levels that most messages have, with + for those that vary, so that a level can name the device. */
-export function expandTopic(topic: string, sightings: readonly Sighting[]): string[] {
+export function expandTopic(topic: string, readings: readonly DecodedReading[]): string[] {
   const levels = topic.split('/')
-  if (levels.at(-1) !== '#' || sightings.some(({ message }) => isSparkplugTopic(message.topic))) return levels
-  const [most] = [...Map.groupBy(sightings, (each) => each.levels.length).values()].sort(
+  if (levels.at(-1) !== '#' || readings.some(({ message }) => isSparkplugTopic(message.topic))) return levels
+  const [most] = [...Map.groupBy(readings, (each) => each.levels.length).values()].sort(
     (one, other) => other.length - one.length,
   )
   const isConstant = (level: string, at: number): boolean =>
@@ -55,7 +55,7 @@ export function findLayout(expanded: readonly string[], traffic: Traffic): Layou
     (at: number): Key =>
     (each) =>
       each.levels[at]
-  const count = (key: Key): number => new Set(traffic.sightings.map(key)).size
+  const count = (key: Key): number => new Set(traffic.readings.map(key)).size
   const listOpen = (): number[] => [...levels.keys()].filter((at) => !isSparkplug && levels[at] === '+')
   const last = listOpen().at(-1) ?? -1
   const namesProperty =
@@ -87,10 +87,10 @@ export function findLayout(expanded: readonly string[], traffic: Traffic): Layou
 function separate(
   levels: string[],
   [first, ...others]: readonly number[],
-  { sightings }: Traffic,
+  { readings }: Traffic,
 ): Omit<Layout, 'device'> {
   if (first === undefined) return { levels, warnings: [] }
-  const names = [...new Set(sightings.map((each) => each.levels[first] ?? ''))]
+  const names = [...new Set(readings.map((each) => each.levels[first] ?? ''))]
   const cause = `the same device names occur below ${formatList(names, 5)} in the topic`
   if (others.length > 0 || levels.includes('{node}') || names.some((name) => toName(name, '') !== name))
     throw new Error(
@@ -103,10 +103,10 @@ function separate(
 }
 
 /** Devices have the same fields. A level such as `status` or `power` has its own. */
-function sharesFields(key: Key, { sightings, paths }: Traffic, propertyLevel = -1): boolean {
-  if (new Set(sightings.map(key)).size === 1) return true
+function sharesFields(key: Key, { readings, paths }: Traffic, propertyLevel = -1): boolean {
+  if (new Set(readings.map(key)).size === 1) return true
   const owners = new Map<string, Set<unknown>>()
-  for (const each of sightings)
+  for (const each of readings)
     for (const path of [...each.values.keys()].filter((one) => paths.has(one))) {
       const name = each.levels[propertyLevel] ?? path
       owners.set(name, (owners.get(name) ?? new Set()).add(key(each)))
@@ -116,14 +116,14 @@ function sharesFields(key: Key, { sightings, paths }: Traffic, propertyLevel = -
 
 /** A field wins only if it tells more devices apart than the topic does. */
 function findDeviceField(traffic: Traffic, inTopic: number, isMarked: boolean): string | undefined {
-  const { context, sightings, group } = traffic
+  const { context, readings, group } = traffic
   if (group !== undefined && (isMarked || !context.has(group)))
     throw new Error(
       `--group ${group}: ${isMarked ? 'the topic already has {device}' : `the messages have only the fields ${formatList([...context.keys()], 20)}`}`,
     )
   if (group !== undefined || isMarked) return group
   const candidates = [...context].flatMap(([path, all]) => {
-    if (all.length < MOST * sightings.length || !(DEVICE_NAME.test(path) || VAGUE_NAME.test(path))) return []
+    if (all.length < MOST * readings.length || !(DEVICE_NAME.test(path) || VAGUE_NAME.test(path))) return []
     const names = [...new Set(all.map(({ value }) => value))]
     const areNames = names.every(
       (name) => (typeof name === 'string' || Number.isInteger(name)) && isDeviceName(String(name).trim()),

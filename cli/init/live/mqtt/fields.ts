@@ -1,9 +1,9 @@
 // Turns the fields of the messages into properties, and proposes steps and held values if they arrive separately.
 import { listSteps } from '#data-readers/cells/table.ts'
-import { getQuantile } from '../../tables/order.ts'
-import { describeValues, type Field, sampleValues, MAX_PROPERTIES, nameProperties } from '../heard.ts'
+import { getQuantile } from '../../columns/order.ts'
+import { describeValues, type Field, sampleValues, MAX_PROPERTIES, nameProperties } from '../sensor.ts'
 import { MOST } from './roles.ts'
-import { type Sighting, VALUE_KEYS } from './sightings.ts'
+import { type DecodedReading, VALUE_KEYS } from './readings.ts'
 import type { Request } from '../../settings.ts'
 
 export interface Observation {
@@ -13,7 +13,7 @@ export interface Observation {
   readonly value: unknown
   readonly device: string
   readonly timeMs: number
-  readonly sighting: Sighting
+  readonly reading: DecodedReading
 }
 
 export interface Proposed {
@@ -53,13 +53,13 @@ export function proposeFields(
   const names = nameProperties(
     usable.map(({ level, path }) => ({ short: level ?? (shorten(path) || fallback), long: level ?? path })),
   )
-  const readings = new Set(observations.map(({ sighting }) => sighting)).size
+  const total = new Set(observations.map(({ reading }) => reading)).size
   const pauses = usable.map(({ all }) => listPauses(all))
   const intervals = pauses.map((own) => getQuantile(own))
   const usualSeconds = Math.round(getQuantile(intervals.filter(Number.isFinite)) / 1000)
   // One rare field, such as a firmware version, is no reason for steps.
   const isSplit =
-    2 * usable.filter(({ all, settings }) => !settings?.values && all.length < MOST * readings).length >=
+    2 * usable.filter(({ all, settings }) => !settings?.values && all.length < MOST * total).length >=
     Math.max(2, usable.length)
   const stepSeconds = step ?? (isSplit ? Math.min(DAY_SECONDS, usualSeconds || 1) : undefined)
   const fields = usable.flatMap(({ all, path, level, settings }, at) => {
@@ -67,7 +67,7 @@ export function proposeFields(
     // The topic selects such a property by its name.
     if (level !== undefined && path !== '' && name !== level) return []
     const field = path || level
-    const isHeld = stepSeconds !== undefined || all.length < MOST * readings
+    const isHeld = stepSeconds !== undefined || all.length < MOST * total
     const property = {
       name,
       ...(field && field !== name && { field }),
@@ -115,7 +115,7 @@ function shorten(path: string): string {
 
 /** A retained message may be of any age. */
 function listPauses(all: readonly Observation[]): number[] {
-  const live = all.filter(({ sighting }) => !sighting.message.isRetained)
+  const live = all.filter(({ reading }) => !reading.message.isRetained)
   return [...Map.groupBy(live, ({ device }) => device).values()]
     .flatMap((own) => listSteps(own.map(({ timeMs }) => timeMs).sort((one, other) => one - other)))
     .filter((pause) => pause > 0)

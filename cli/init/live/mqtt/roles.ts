@@ -2,8 +2,8 @@
 import { TimestampReader } from '#edge-agent/collector/payloads/timestamps.ts'
 import { MAX_CLOCK_SKEW_MS } from '#edge-agent/collector/intake/row-builder.ts'
 import { formatDuration } from '#util/text/duration.ts'
-import { getQuantile } from '../../tables/order.ts'
-import { type Sighting, VALUE_KEYS } from './sightings.ts'
+import { getQuantile } from '../../columns/order.ts'
+import { type DecodedReading, VALUE_KEYS } from './readings.ts'
 
 export interface Clock {
   readonly timestamp?: string
@@ -12,7 +12,10 @@ export interface Clock {
   readonly warnings: readonly string[]
 }
 
-export type Values = ReadonlyMap<string, readonly { readonly value: unknown; readonly sighting: Sighting }[]>
+export type Values = ReadonlyMap<
+  string,
+  readonly { readonly value: unknown; readonly reading: DecodedReading }[]
+>
 
 /** A field must be in this share of the readings to describe them all. */
 export const MOST = 0.9
@@ -27,33 +30,33 @@ const GOOD = /^(?:true|good|192)$/i
 /** The numbers are the bad and uncertain codes of OPC Classic. */
 const BAD = /^(?:false|bad.*|uncertain.*|0|4|8|12|16|20|24|28|32|64|68|80|84|88)$/i
 
-export function groupByPath(sightings: readonly Sighting[], part: 'values' | 'context'): Values {
-  const all = sightings.flatMap((sighting) =>
-    [...sighting[part]].map(([path, value]) => ({ path, value, sighting })),
+export function groupByPath(readings: readonly DecodedReading[], part: 'values' | 'context'): Values {
+  const all = readings.flatMap((reading) =>
+    [...reading[part]].map(([path, value]) => ({ path, value, reading })),
   )
   return Map.groupBy(all, ({ path }) => path)
 }
 
 /** A field such as the start of the current minute would give many readings one time. */
-function ticks(all: readonly { readonly value: unknown; readonly sighting: Sighting }[]): boolean {
-  const seconds = new Set(all.map(({ sighting }) => Math.floor(sighting.message.arrivedMs / 1000)))
+function ticks(all: readonly { readonly value: unknown; readonly reading: DecodedReading }[]): boolean {
+  const seconds = new Set(all.map(({ reading }) => Math.floor(reading.message.arrivedMs / 1000)))
   return 2 * new Set(all.map(({ value }) => value)).size >= seconds.size
 }
 
-export function findClock(context: Values, readings: number, timeZone: string | undefined): Clock {
+export function findClock(context: Values, total: number, timeZone: string | undefined): Clock {
   const reader = new TimestampReader(timeZone)
   const clocks = [...context].flatMap(([path, all]) => {
     const first = all
       .slice(0, 200)
       .filter(({ value }) => TIME_NAME.test(path) || (typeof value === 'string' && value.includes(':')))
-    const times = first.flatMap(({ value, sighting: { message } }) => {
+    const times = first.flatMap(({ value, reading: { message } }) => {
       const time = reader.read(value, message.arrivedMs)
       return time && time.timeMs > FIRST_DATE_MS ? { ...time, lagMs: message.arrivedMs - time.timeMs } : []
     })
     if (times.length <= MOST * first.length) return []
     return {
       path,
-      isCommon: all.length >= MOST * readings && ticks(all),
+      isCommon: all.length >= MOST * total && ticks(all),
       isLocal: times[0]?.isAssumedUtc === true,
       lagMs: getQuantile(times.map(({ lagMs }) => lagMs)),
     }

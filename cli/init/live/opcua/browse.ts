@@ -10,7 +10,7 @@ import {
 } from 'node-opcua-client'
 import { readNamespaces, resolveNode } from '#edge-agent/collector/sources/opcua/nodes.ts'
 import { formatList } from '#util/text/shorten.ts'
-import { MAX_PROPERTIES } from '../heard.ts'
+import { MAX_PROPERTIES } from '../sensor.ts'
 
 export interface Variable {
   readonly nodeId: NodeId

@@ -1,5 +1,5 @@
 // One directory per class, as torchvision's ImageFolder reads it.
-import { MAX_CLASSES } from '../../tables/profile.ts'
+import { MAX_CLASSES } from '../../columns/profile.ts'
 import { isMostlyNested, isSplit, type Layout, type Listing } from './layout.ts'
 
 const NO_CLASS =

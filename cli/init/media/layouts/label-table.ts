@@ -5,8 +5,8 @@ import { FILE_COLUMNS } from '#data-readers/folders/labels/table-labels.ts'
 import { sum } from '#util/sum.ts'
 import type { Settings } from '../../settings.ts'
 import { convertCells } from '#data-readers/cells/convert.ts'
-import { type Profile, profileColumns } from '../../tables/profile.ts'
-import { type ReadOptions, readTable } from '#data-readers/cells/read-table.ts'
+import { type Profile, profileColumns } from '../../columns/profile.ts'
+import { type ReadOptions, readColumnTable } from '#data-readers/cells/read-cells.ts'
 import type { ColumnTable } from '#data-readers/cells/table.ts'
 import { toBoxes } from './boxes.ts'
 import { isTable, type Layout, type Listing, listTopDirectories, toStem } from './layout.ts'
@@ -70,7 +70,7 @@ function describeLabel(table: ColumnTable | undefined, fileColumn: string | unde
 }
 
 export async function readCells(path: string, options: Partial<ReadOptions> = {}): Promise<ColumnTable> {
-  return await readTable({ path, isDirectory: options.files !== undefined }, { ...READING, ...options })
+  return await readColumnTable({ path, isDirectory: options.files !== undefined }, { ...READING, ...options })
 }
 
 async function readAsGiven(path: string, settings: Settings): Promise<ColumnTable> {

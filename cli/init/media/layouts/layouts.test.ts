@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { createFolder } from '#data-readers/folders/testing/folder.ts'
-import { profileColumns } from '../../tables/profile.ts'
+import { profileColumns } from '../../columns/profile.ts'
 import { recognizeLayout } from './index.ts'
 import { guessLabel } from './label-table.ts'
 

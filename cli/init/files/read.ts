@@ -1,11 +1,11 @@
 // Reads the cells of the user's tables, within a budget of memory.
-import { readTable } from '#data-readers/cells/read-table.ts'
+import { readColumnTable } from '#data-readers/cells/read-cells.ts'
 import type { ColumnTable } from '#data-readers/cells/table.ts'
 import { withoutUnits } from '#data-readers/cells/units.ts'
 import type { Settings } from '../settings.ts'
 import type { Source } from '../sources.ts'
 import { type Location, locateTables } from './locate.ts'
-import type { Tables } from './propose.ts'
+import type { Tables } from '../columns/propose.ts'
 import { findTwoRowHeader } from './two-row-header.ts'
 
 /** For all nodes together. The first cells show order and groups, and the counted ones show the categories. */
@@ -42,7 +42,7 @@ export async function readTables(
   const header = await findTwoRowHeader(test ? [...all, test] : all, { ...located, ...plain })
   const location = { ...located, ...(header && { csv: { ...located.csv, ...header } }) }
   const read = async (source: Source): Promise<ColumnTable> =>
-    withoutUnits(await readTable(source, { ...location, ...plain }))
+    withoutUnits(await readColumnTable(source, { ...location, ...plain }))
   const nodes = new Map<string, ColumnTable>()
   for (const [node, source] of sources) nodes.set(node, await read(source))
   return { location, nodes, test: test && (await read(test)) }

@@ -1,4 +1,4 @@
-// What init has heard from a broker or server, and how fields become a sensor's properties.
+// The sensor that init proposes for a broker or server, and how fields become its properties.
 import { type Property, CollectionConfiguration, type Sensor } from '#edge-agent/collector/configuration.ts'
 import { toPropertyValue } from '#edge-agent/collector/payloads/fields.ts'
 import type { Row } from '#edge-agent/collector/row.ts'
@@ -20,7 +20,7 @@ export interface Field {
   readonly strayWords: readonly string[]
 }
 
-export interface Heard {
+export interface ProposedSensor {
   /** It lacks its name, its Secret and its properties. */
   readonly sensor: Commented<Omit<SensorFields, 'name'>>
   readonly fields: readonly Field[]
@@ -44,13 +44,14 @@ const PLAIN: Property = { name: '', scale: 1, offset: 0, aggregate: 'Mean' }
 const MAX_SHOWN = 40
 
 /** Returns undefined for what the collector cannot read without a list of words. */
-export const toReading = (value: unknown): number | undefined => tryCall(() => toPropertyValue(PLAIN, value))
+export const toStoredNumber = (value: unknown): number | undefined =>
+  tryCall(() => toPropertyValue(PLAIN, value))
 
 /** Returns the settings that a property with these values needs, or undefined if it can store none of them. */
 export function describeValues(
   values: readonly unknown[],
 ): Pick<PropertyFields, 'values' | 'aggregate'> | undefined {
-  const numbers = values.flatMap((value) => toReading(value) ?? [])
+  const numbers = values.flatMap((value) => toStoredNumber(value) ?? [])
   const words = values.flatMap((value) => (typeof value === 'string' && value.trim()) || [])
   if (numbers.length > 0 && 2 * numbers.length >= words.length)
     return numbers.every((number) => number === 0 || number === 1) ? { aggregate: 'Last' } : {}
@@ -90,7 +91,7 @@ export function sampleValues(
   hasWords: boolean,
 ): Pick<Field, 'examples' | 'strayWords'> {
   const isStray = (value: unknown): boolean =>
-    typeof value === 'string' && !isMissing(value) && toReading(value) === undefined
+    typeof value === 'string' && !isMissing(value) && toStoredNumber(value) === undefined
   return { examples: listExamples(values), strayWords: hasWords ? [] : listExamples(values.filter(isStray)) }
 }
 
@@ -106,7 +107,7 @@ export function toCollectorSensor(fields: Omit<SensorFields, 'name'>): Sensor {
   return CollectionConfiguration.parse({ sensors: [sensor] }).sensors[0] as Sensor
 }
 
-export function formatHeard({ fields, rows, hasDevices }: Heard): string {
+export function formatSensor({ fields, rows, hasDevices }: ProposedSensor): string {
   const all = [...rows.values()].flat()
   const devices = [...new Set(all.map(({ device }) => device))].sort()
   const formatRate = (ms: number): string =>

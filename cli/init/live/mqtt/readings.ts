@@ -9,10 +9,10 @@ import { isSparkplugTopic } from '#edge-agent/collector/payloads/sparkplug.ts'
 import type { ReceivedMessage } from '#edge-agent/collector/sources/source.ts'
 import { increment } from '#federation/metrics/statistics/statistic.ts'
 import { tryCall } from '#util/attempt.ts'
-import { MAX_PROPERTIES, toCollectorSensor, toReading } from '../heard.ts'
+import { MAX_PROPERTIES, toCollectorSensor, toStoredNumber } from '../sensor.ts'
 
 /** One reading. A single value has the path ''. */
-export interface Sighting {
+export interface DecodedReading {
   readonly message: ReceivedMessage
   readonly levels: readonly string[]
   readonly timeMs: number | undefined
@@ -22,8 +22,8 @@ export interface Sighting {
   readonly context: ReadonlyMap<string, unknown>
 }
 
-export interface Sightings {
-  readonly all: readonly Sighting[]
+export interface DecodedReadings {
+  readonly all: readonly DecodedReading[]
   readonly batch: string | undefined
   /** How often something was left out, by the reason. */
   readonly omitted: Map<string, number>
@@ -34,13 +34,13 @@ const NAME_KEYS = ['id', 'name', 'tag', 'resourceName', 'key']
 export const VALUE_KEYS = ['v', 'value', 'val', 'Value']
 const SPARKPLUG_CONTROL = /^(?:bdSeq$|(?:Node Control|Device Control|Properties)\/)/
 
-export function findSightings(messages: readonly ReceivedMessage[]): Sightings {
+export function decodeReadings(messages: readonly ReceivedMessage[]): DecodedReadings {
   const omitted = new Map<string, number>()
   const contents = messages.map(({ payload }) => parseJson(new TextDecoder().decode(payload)))
   const batch = findBatch(contents)
   const decode = createProbe(messages, contents, batch, (_reason, detail) => increment(omitted, detail))
   const omit = (reason: string): void => increment(omitted, reason)
-  const all: Sighting[] = []
+  const all: DecodedReading[] = []
   let total = 0
   for (const message of messages) {
     const levels = message.topic.split('/')
@@ -121,7 +121,7 @@ function findBatch(contents: readonly unknown[]): string | undefined {
     if (key === undefined || key.length > LIMITS.path) return []
     // A list beside readings holds something else, such as the gateways that have received the message.
     const hasOwnReadings = [...flatten(content, () => undefined, key)].some(
-      ([name, value]) => !/time|^ts$|id$|seq|count/i.test(name) && toReading(value) !== undefined,
+      ([name, value]) => !/time|^ts$|id$|seq|count/i.test(name) && toStoredNumber(value) !== undefined,
     )
     return hasOwnReadings && !findNamedValue({ content: (list as unknown[])[0], envelope: content })
       ? []

@@ -98,7 +98,10 @@ class Tap extends KeyColumn {
 }
 
 /** A directory's table has the columns that all its files have, and those of its key=value directories. */
-export async function readTable({ path, isDirectory }: Source, options: ReadOptions): Promise<ColumnTable> {
+export async function readColumnTable(
+  { path, isDirectory }: Source,
+  options: ReadOptions,
+): Promise<ColumnTable> {
   const listed = isDirectory
     ? await withPath(path, listFiles(join(path, options.files ?? '*'), options.onlyFiles))
     : undefined

@@ -2,13 +2,13 @@ import { describe, expect, it } from 'vitest'
 import { sparkplugPayload } from '#edge-agent/collector/testing/sparkplug.ts'
 import { parseSettings } from '../../settings.ts'
 import { parseEndpoint } from '../address.ts'
-import { hearMessages } from './hear.ts'
+import { proposeForMessages } from './propose.ts'
 
 const NOW = Date.UTC(2026, 5, 1)
 type Publish = (pump: string, timeMs: number, value: number) => Record<string, unknown>
 
 /** Two pumps publish every five seconds. `publish` returns the payloads by topic. */
-function hear(topic: string, publish: Publish, set: string[] = []) {
+function propose(topic: string, publish: Publish, set: string[] = []) {
   const messages = [...Array(12).keys()].flatMap((tick) =>
     ['p1', 'p2'].flatMap((pump) =>
       Object.entries(publish(pump, NOW + tick * 5000, 20 + tick)).map(([name, content]) => ({
@@ -21,7 +21,7 @@ function hear(topic: string, publish: Publish, set: string[] = []) {
       })),
     ),
   )
-  return hearMessages(
+  return proposeForMessages(
     'mqtt://broker',
     topic,
     { messages, warnings: [] },
@@ -108,7 +108,7 @@ it.each<{ name: string; topic: string; publish: Publish; sensor: object; fields:
     fields: ['Heat=Oil/Heat'],
   },
 ])('proposes a sensor for $name', ({ topic, publish, sensor, fields }) => {
-  const heard = hear(topic, publish)
+  const heard = propose(topic, publish)
   expect(heard.sensor.fields).toMatchObject(sensor)
   expect(heard.fields.map(({ property: { name, field } }) => (field ? `${name}=${field}` : name))).toEqual(
     fields,
@@ -124,14 +124,14 @@ it('never mixes machines that have one name in several places', () => {
     (...sites: string[]): Publish =>
     (pump, _, heat) =>
       Object.fromEntries(sites.map((site) => [`${site}/${pump}`, { heat }]))
-  expect([...hear('+/+', below('north', 'south')).rows.keys()]).toEqual(['north', 'south'])
-  expect(() => hear('+/+', below('Line 1', 'Line 2'))).toThrow('different machines would be mixed')
+  expect([...propose('+/+', below('north', 'south')).rows.keys()]).toEqual(['north', 'south'])
+  expect(() => propose('+/+', below('Line 1', 'Line 2'))).toThrow('different machines would be mixed')
 })
 
 it('uses local times only with their zone', () => {
   const publish: Publish = (pump, ms, heat) => ({ [pump]: { time: iso(ms + 7_200_000).slice(0, 19), heat } })
-  expect(hear('+', publish).warnings).toEqual([expect.stringContaining('--set time.timeZone')])
-  expect(hear('+', publish, ['time.timeZone=Europe/Berlin']).sensor.fields).toMatchObject({
+  expect(propose('+', publish).warnings).toEqual([expect.stringContaining('--set time.timeZone')])
+  expect(propose('+', publish, ['time.timeZone=Europe/Berlin']).sensor.fields).toMatchObject({
     timestamp: 'time',
     timeZone: 'Europe/Berlin',
   })
@@ -143,7 +143,7 @@ it.each([
   [JSON.stringify({ heat: 1, ['k'.repeat(300)]: 1 }), 'more than 256 characters'],
   [JSON.stringify({ heat: 1, 'a.b': { c: 1 } }), 'no path can address'],
 ])('leaves out what no sensor could read, and says so (%#)', (payload, warning) => {
-  const { fields, warnings } = hear('+', (pump) => ({ [pump]: payload }))
+  const { fields, warnings } = propose('+', (pump) => ({ [pump]: payload }))
   expect(fields.map(({ property }) => property.name)).toEqual(['heat'])
   expect(warnings).toEqual([expect.stringContaining(warning)])
 })
@@ -182,6 +182,6 @@ it.each<[string, Publish, object]>([
 ])(
   'is not misled by a level or field that only looks like a device, flag or time (%#)',
   (topic, publish, sensor) => {
-    expect(hear(topic, publish).sensor.fields).toMatchObject(sensor)
+    expect(propose(topic, publish).sensor.fields).toMatchObject(sensor)
   },
 )

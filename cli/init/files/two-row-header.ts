@@ -5,7 +5,7 @@ import { toLooseName } from '#data-readers/table/match-columns.ts'
 import { isNumber } from '#data-readers/table/parse-cell.ts'
 import type { DatasetFields } from '../proposal.ts'
 import type { Source } from '../sources.ts'
-import { listColumns, type ReadOptions, readLines } from '#data-readers/cells/read-table.ts'
+import { listColumns, type ReadOptions, readLines } from '#data-readers/cells/read-cells.ts'
 
 type Csv = NonNullable<DatasetFields['csv']>
 type Row = readonly string[]

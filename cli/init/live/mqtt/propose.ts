@@ -9,13 +9,13 @@ import { formatClauses } from '#util/text/shorten.ts'
 import type { SensorFields } from '../../proposal.ts'
 import type { Request } from '../../settings.ts'
 import { toName } from '../../sources.ts'
-import { formatCells } from '../../tables/profile.ts'
-import { type Heard, ONLY_NODE, toCollectorSensor, toReading } from '../heard.ts'
+import { formatCells } from '../../columns/profile.ts'
+import { type ProposedSensor, ONLY_NODE, toCollectorSensor, toStoredNumber } from '../sensor.ts'
 import { DEVICE_NAME, expandTopic, findLayout, type Layout } from './devices.ts'
 import { type Observation, proposeFields } from './fields.ts'
 import type { Recording } from './record.ts'
 import { findClock, findQuality, groupByPath, type Values } from './roles.ts'
-import { findSightings, type Sighting, VALUE_KEYS } from './sightings.ts'
+import { decodeReadings, type DecodedReading, VALUE_KEYS } from './readings.ts'
 
 type Sensor = Omit<SensorFields, 'name'>
 
@@ -36,27 +36,32 @@ const COMMENTS = {
 export const toFilter = (topic: string): string => parseTopicTemplate(withoutShare(topic), '+').filter
 const withoutShare = (topic: string): string => topic.replace(/^\$share\/[^/]+\//, '')
 
-export function hearMessages(address: string, topic: string, recording: Recording, request: Request): Heard {
+export function proposeForMessages(
+  address: string,
+  topic: string,
+  recording: Recording,
+  request: Request,
+): ProposedSensor {
   const { time: { timeZone } = {} } = request.given.settings
-  const { all, batch, omitted } = findSightings(recording.messages)
+  const { all, batch, omitted } = decodeReadings(recording.messages)
   const problems = [
     ...recording.warnings,
     ...[...omitted].map(([reason, count]) => `${count} times, ${reason}`),
   ]
   const numeric = all.filter(({ values }) =>
-    [...values.values()].some((value) => toReading(value) !== undefined),
+    [...values.values()].some((value) => toStoredNumber(value) !== undefined),
   )
   if (numeric.length === 0) throw explainSilence(topic, recording.messages.length, problems)
   const expanded = expandTopic(withoutShare(topic), numeric)
-  const sightings = selectByTopic(numeric, expanded)
-  const context = groupByPath(sightings, 'context')
-  const clock = findClock(context, sightings.length, timeZone)
+  const readings = selectByTopic(numeric, expanded)
+  const context = groupByPath(readings, 'context')
+  const clock = findClock(context, readings.length, timeZone)
   const quality = findQuality(context, [request.label, ...(request.ignore ?? [])])
-  const paths = new Set(groupByPath(sightings, 'values').keys()).difference(
+  const paths = new Set(groupByPath(readings, 'values').keys()).difference(
     new Set([...clock.paths, ...quality.paths]),
   )
   const isUnnamed = areUnnamed(paths, context)
-  const layout = findLayout(expanded, { sightings, context, paths, isUnnamed, group: request.group })
+  const layout = findLayout(expanded, { readings, context, paths, isUnnamed, group: request.group })
   const { levels, device } = layout
   const related = selectByTopic(all, levels)
   const identifiers = [...paths].filter(
@@ -89,7 +94,7 @@ export function hearMessages(address: string, topic: string, recording: Recordin
     listNodes(levels, related),
   )
   const hasDevices = device !== undefined || levels.includes('{device}')
-  const others = numeric.length - sightings.length
+  const others = numeric.length - readings.length
   return {
     sensor: { fields: sensor, comments: describeSensor(sensor) },
     fields,
@@ -109,9 +114,9 @@ export function hearMessages(address: string, topic: string, recording: Recordin
   }
 }
 
-function selectByTopic(sightings: readonly Sighting[], levels: readonly string[]): Sighting[] {
+function selectByTopic(readings: readonly DecodedReading[], levels: readonly string[]): DecodedReading[] {
   const filter = toFilter(levels.join('/'))
-  return sightings.filter(({ message }) => matchesFilter(filter, message.topic))
+  return readings.filter(({ message }) => matchesFilter(filter, message.topic))
 }
 
 function listNotes(topic: string, unused: readonly string[], quality: string | undefined): string[] {
@@ -133,7 +138,7 @@ const isValuePath = (path: string): boolean => path === '' || VALUE_KEYS.include
 /** Words beside the value, such as its unit, do not count. */
 function areUnnamed(paths: ReadonlySet<string>, context: Values): boolean {
   const numeric = [...paths].filter(
-    (path) => isValuePath(path) || toReading(context.get(path)?.[0]?.value) !== undefined,
+    (path) => isValuePath(path) || toStoredNumber(context.get(path)?.[0]?.value) !== undefined,
   )
   return numeric.length > 0 && numeric.every(isValuePath)
 }
@@ -147,7 +152,7 @@ function explainSilence(topic: string, messages: number, problems: readonly stri
 }
 
 function observe(
-  sightings: readonly Sighting[],
+  readings: readonly DecodedReading[],
   { levels, device }: Layout,
   {
     isProperty,
@@ -159,23 +164,23 @@ function observe(
   const [ofNode = -1, ofDevice = -1, ofProperty = -1] = ['{node}', '{device}', '{property}'].map((word) =>
     levels.indexOf(word),
   )
-  return sightings.flatMap((sighting) => {
-    const { context, message, values } = sighting
+  return readings.flatMap((reading) => {
+    const { context, message, values } = reading
     const own = timestamp === '' ? undefined : reader.read(context.get(timestamp), message.arrivedMs)
-    const name = device === undefined ? sighting.levels[ofDevice] : context.get(device)
+    const name = device === undefined ? reading.levels[ofDevice] : context.get(device)
     const shared = {
-      sighting,
-      level: sighting.levels[ofProperty],
-      device: `${sighting.levels[ofNode]}/${String(name)}`,
-      timeMs: own?.timeMs ?? sighting.timeMs ?? message.arrivedMs,
+      reading,
+      level: reading.levels[ofProperty],
+      device: `${reading.levels[ofNode]}/${String(name)}`,
+      timeMs: own?.timeMs ?? reading.timeMs ?? message.arrivedMs,
     }
     return [...values].flatMap(([path, value]) => (isProperty(path) ? { ...shared, path, value } : []))
   })
 }
 
-function listNodes(levels: readonly string[], sightings: readonly Sighting[]): string[] {
+function listNodes(levels: readonly string[], readings: readonly DecodedReading[]): string[] {
   const at = levels.indexOf('{node}')
-  const names = at < 0 ? [ONLY_NODE] : [...new Set(sightings.map((each) => each.levels[at] ?? ''))].sort()
+  const names = at < 0 ? [ONLY_NODE] : [...new Set(readings.map((each) => each.levels[at] ?? ''))].sort()
   const invalid = names.filter((name) => toName(name, '-') !== name)
   if (invalid.length === 0 && names.length <= MAX_NODES) return names
   throw new Error(

@@ -3,7 +3,7 @@
 import { renameColumns, toLooseName } from '#data-readers/table/match-columns.ts'
 import { VALUE_COLUMNS } from '#data-readers/windows/infer-settings.ts'
 import type { DatasetFields } from '../proposal.ts'
-import { markKept } from './given.ts'
+import { markKept } from '../files/filter-rows.ts'
 import {
   describeOrder,
   findClock,
@@ -12,17 +12,17 @@ import {
   type Order,
   type OrderRequest,
   protectSeries,
-} from './order.ts'
-import { type Profile } from './profile.ts'
+} from '../columns/order.ts'
+import { type Profile } from '../columns/profile.ts'
 import { type ColumnTable, listSteps, toCells } from '#data-readers/cells/table.ts'
-import { findColumn } from './target.ts'
+import { findColumn } from '../columns/target.ts'
 
-export interface LogColumns {
+export interface LongColumns {
   readonly tag: Profile
   readonly value: Profile
 }
 
-export interface Log {
+export interface LongTable {
   readonly order: Order
   readonly fields: DatasetFields
   readonly note: string
@@ -42,11 +42,11 @@ const ROUNDING_PARTS = 50
 const MAX_INTERVALS = 1.5
 
 /** Returns undefined for a wide table. */
-export function findLogColumns(
+export function findLongColumns(
   columns: readonly Profile[],
   label: string | undefined,
   { longForm: { tagColumn, valueColumn } = {}, rename }: OrderRequest['settings'],
-): LogColumns | undefined {
+): LongColumns | undefined {
   const find = (field: string, name?: string): Profile | undefined =>
     name === undefined ? undefined : findColumn(`--set longForm.${field}`, name, columns)
   const isTag = label !== undefined && !columns.some(({ name }) => toLooseName(name) === toLooseName(label))
@@ -71,7 +71,7 @@ export function findLogColumns(
 /** Returns a column for each tag. Their cells do not form rows. */
 export function sortByTag(
   long: ColumnTable,
-  { tag, value }: LogColumns,
+  { tag, value }: LongColumns,
   settings: OrderRequest['settings'],
 ): ColumnTable {
   const { columns, ...table } = long
@@ -100,17 +100,17 @@ function renameTags<Value>(
   return new Map([...byTag.values()].map((value, at) => [names[at] ?? '', value]))
 }
 
-interface LogRequest extends Pick<OrderRequest, 'group' | 'settings' | 'epsilon'> {
+interface LongRequest extends Pick<OrderRequest, 'group' | 'settings' | 'epsilon'> {
   readonly label?: string | undefined
   /** The tags whose values vary. The others, such as a logger's own events, do not set the pace. */
   readonly tags: readonly string[]
 }
 
-export function describeLog(
+export function describeLongTable(
   columns: readonly Profile[],
-  { tag, value }: LogColumns,
-  { label, tags, ...request }: LogRequest,
-): Log {
+  { tag, value }: LongColumns,
+  { label, tags, ...request }: LongRequest,
+): LongTable {
   const others = columns.filter(({ name }) => name !== tag.name && name !== value.name)
   const clock = findClock(others, true, request.settings.time)
   if (!clock)

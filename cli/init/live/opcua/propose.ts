@@ -11,17 +11,17 @@ import { decodeVariant } from '#edge-agent/collector/sources/opcua/nodes.ts'
 import type { Secret } from '#edge-agent/collector/sources/secret.ts'
 import { tryCall } from '#util/attempt.ts'
 import type { Request } from '../../settings.ts'
-import { getQuantile } from '../../tables/order.ts'
-import { formatCells } from '../../tables/profile.ts'
+import { getQuantile } from '../../columns/order.ts'
+import { formatCells } from '../../columns/profile.ts'
 import {
   describeValues,
-  type Heard,
+  type ProposedSensor,
   sampleValues,
   MAX_PROPERTIES,
   nameProperties,
   ONLY_NODE,
   toCollectorSensor,
-} from '../heard.ts'
+} from '../sensor.ts'
 import { type Listening, listenFor } from '../progress.ts'
 import { type Browsed, browseMachine, LIMITS } from './browse.ts'
 
@@ -52,12 +52,12 @@ class Visit extends OpcUaConnection {
   }
 }
 
-export async function hearServer(
+export async function proposeForServer(
   address: string,
   secret: Secret,
   request: Request,
   listening: Listening,
-): Promise<Heard> {
+): Promise<ProposedSensor> {
   const { security = 'SignAndEncrypt', browse } = request
   // The certificate must outlast this command, so that a server can be told to trust it.
   const certificatesFolder = join(homedir(), '.local/state/tributary/opcua')
@@ -113,7 +113,7 @@ function proposeSensor(
   opcua: { address: string; security: NonNullable<Request['security']> },
   recording: Recording,
   stepSeconds: number,
-): Heard {
+): ProposedSensor {
   const { name: machine, variables, samples, isComplete } = recording
   const columns = variables.flatMap(({ field, path }, at) => {
     const all = samples.map(({ values }) => values[at])

@@ -2,7 +2,7 @@
 import { createMatcher } from '#data-readers/table/row-filter.ts'
 import type { Settings } from '../settings.ts'
 import { type Cells, countValue, type ColumnTable } from '#data-readers/cells/table.ts'
-import { findColumn } from './target.ts'
+import { findColumn } from '../columns/target.ts'
 
 /** Returns whether each of the first rows is kept, or undefined if there is no filter. */
 export function markKept(table: ColumnTable, { where = {} }: Settings): boolean[] | undefined {
