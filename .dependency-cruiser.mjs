@@ -91,6 +91,14 @@ const rules = [
     ...under('cli'),
     pathNot: '^cli/libraries/',
   }),
+  ...['tables', 'events'].map((own, at, both) =>
+    rule(
+      'init-sources-are-apart',
+      'Tables and the log of events share files/ and columns/, and init.ts joins them.',
+      sourcesUnder(`cli/init/${own}`),
+      under(`cli/init/${both[1 - at]}`),
+    ),
+  ),
   rule(
     'insights-are-pure',
     'The terminal, the dashboard server and the browser share this code.',

@@ -1,18 +1,21 @@
 // Proposes manifests for a directory of tables, guessing what `init` takes from its flags.
 import { existsSync, globSync } from 'node:fs'
 import { join } from 'node:path'
-import { readBounded } from '#util/files/bounded.ts'
 import { listDataDirs } from '#local/folder/campaign-folder.ts'
 import { findTestSet } from '#local/folder/test-set.ts'
 import { MAX_MODEL_BYTES } from '#training/onnx/max-model-bytes.ts'
-import type { Proposal } from '../init/proposal.ts'
+import { readBounded } from '#util/files/bounded.ts'
+import { readSignature } from '../init/columns/match-model.ts'
+import { proposeForColumns } from '../init/columns/propose.ts'
+import { profileTables } from '../init/columns/source.ts'
+import type { TargetFlags } from '../init/columns/target.ts'
+import { set } from '../init/decisions.ts'
+import { isTableFile } from '../init/files/locate.ts'
+import { readTables } from '../init/files/read.ts'
+import { extend, type Proposal } from '../init/proposal.ts'
 import { Question } from '../init/question.ts'
 import { MODEL_FILE } from '../init/render.ts'
 import { findSource } from '../init/sources.ts'
-import { isTableFile } from '../init/files/locate.ts'
-import { readSignature } from '../init/columns/match-model.ts'
-import { readTables } from '../init/files/read.ts'
-import { proposeForTables } from '../init/columns/propose.ts'
 
 const LABEL_NAME = /^(?:labels?|target|class|y)$/i
 
@@ -34,10 +37,16 @@ export async function guessTables(
   const label = columns.find((column) => LABEL_NAME.test(column)) ?? columns.at(-1)
   const file = join(root, MODEL_FILE)
   const model = existsSync(file) ? readSignature(await readBounded(file, MAX_MODEL_BYTES)) : undefined
+  const source = profileTables(data)
+  // Without a file, nothing tells what the user's model will return.
+  const propose = (flags: TargetFlags): Proposal =>
+    extend(proposeForColumns(source, flags, model), () =>
+      model ? [] : [set('model.outputs.0.holds', undefined)],
+    )
   try {
-    return { dirs, proposal: proposeForTables(data, { label }, model) }
+    return { dirs, proposal: propose({ label }) }
   } catch (error) {
     if (!(error instanceof Question)) throw error
-    return { dirs, proposal: proposeForTables(data, { label, task: 'regression' }, model) }
+    return { dirs, proposal: propose({ label, task: 'regression' }) }
   }
 }

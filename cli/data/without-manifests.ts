@@ -3,17 +3,18 @@ import { basename, resolve } from 'node:path'
 import { Dataset } from '#crds/device-profile/dataset.ts'
 import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { MAX_MANIFEST_BYTES } from '#crds/validation/read.ts'
-import { getErrorMessage } from '#util/errors.ts'
-import { readBounded } from '#util/files/bounded.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { findManifests } from '#local/folder/manifests.ts'
 import {
   buildNodeDataset,
   getModelDataConfig,
 } from '#operator/federated-round/training-pod/dataset-config.ts'
+import { getErrorMessage } from '#util/errors.ts'
+import { readBounded } from '#util/files/bounded.ts'
+import { formatRemarks } from '../init/decisions.ts'
 import { proposeForMedia } from '../init/media/propose.ts'
 import { findSets, guessMedium, isDirectory, rejectUnsupported } from '../init/media/sets.ts'
-import type { Proposal } from '../init/proposal.ts'
+import { type Proposal, toDraft } from '../init/proposal.ts'
 import { renderManifests } from '../init/render.ts'
 import { guessTables } from './guess-tables.ts'
 import type { Plan } from './plan.ts'
@@ -68,10 +69,11 @@ async function findMedia(root: string): Promise<Found | undefined> {
 }
 
 function toPlan({ proposal, dirs }: Found, device: string | undefined): Plan {
-  const described = Dataset.parse({ name: NAME, ...proposal.dataset.fields })
+  const draft = toDraft(proposal)
+  const described = Dataset.parse({ name: NAME, ...draft.dataset })
   const model = EdgeModelSpec.parse({
     source: { storageUri: 'configmap://unused/unused' },
-    ...proposal.model.fields,
+    ...draft.model,
   })
   const dataset = buildNodeDataset({ ...described, hostPath: '/' }, getModelDataConfig(model))
   const targets = dirs
@@ -86,8 +88,8 @@ function toPlan({ proposal, dirs }: Found, device: string | undefined): Plan {
     notes: [
       'there are no manifests, so the labels are guessed and the samples are not checked against a model',
       ...(proposal.layout === undefined ? [] : [`layout: ${proposal.layout}`]),
-      ...proposal.notes,
-      ...proposal.warnings,
+      ...formatRemarks(draft.decisions, 'note'),
+      ...formatRemarks(draft.decisions, 'warning'),
     ],
     // A campaign needs a model.
     suggestion: [...renderManifests(NAME, proposal).values()].slice(0, 2).join('---\n'),

@@ -65,7 +65,17 @@ export interface Remark {
   readonly question?: { readonly text: string; readonly flag: 'group' } | undefined
 }
 
-export type Decision = Setting | Remark
+export interface Role {
+  readonly kind: 'role'
+  /** The column's name. */
+  readonly subject: string
+  readonly choice: 'number' | 'category' | 'time' | 'subject' | 'label' | 'left out'
+  /** A few words. */
+  readonly evidence: string
+  readonly flag?: string | undefined
+}
+
+export type Decision = Setting | Role | Remark
 
 export function set<At extends FieldPath>(
   subject: At,

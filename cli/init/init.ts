@@ -2,8 +2,6 @@
 import { existsSync, writeFileSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { sanitize } from '#insights/sanitize.ts'
-import { readBounded } from '#util/files/bounded.ts'
-import { formatClauses, formatList } from '#util/text/shorten.ts'
 import { MANIFESTS_DIR } from '#local/folder/manifests.ts'
 import { formatCommand } from '#local/folder/trainers.ts'
 import { blocksRun, type StartFinding } from '#start-check/finding.ts'
@@ -11,23 +9,31 @@ import type { Judgment } from '#start-check/judge-data.ts'
 import { MAX_MODEL_BYTES } from '#training/onnx/max-model-bytes.ts'
 import { readModel } from '#training/onnx/read.ts'
 import { isTflite } from '#training/tflite/file/model.ts'
+import { readBounded } from '#util/files/bounded.ts'
+import { formatClauses } from '#util/text/shorten.ts'
 import { checkFolder, type FolderReport } from '../check/folder.ts'
 import { SCHEMA_COMMENT, writeEditorSchema } from '../new/editor-schema.ts'
 import { requireRuntime } from '../platform.ts'
+import { formatRemarks, type Remark, warn } from './decisions.ts'
+import { toLabeler } from './events/labeler.ts'
+import { readEventLog } from './events/log.ts'
 import type { InitFlags } from './flags.ts'
+import type { InitContext } from './live/progress.ts'
 import { prepareMedia } from './media/prepare.ts'
+import { buildTableModel } from './model/build-table-model.ts'
 import { checkChoice, chooseModel } from './model/choose-model.ts'
-import { withTraining } from './model/propose-training.ts'
+import { proposeTraining } from './model/propose-training.ts'
+import type { Prepare } from './prepared.ts'
 import { withGuarantee } from './privacy/with-guarantee.ts'
-import type { Proposal } from './proposal.ts'
+import { extend, type Proposal, toDraft } from './proposal.ts'
 import { type Ask, withAnswers } from './question.ts'
 import { MODEL_FILE, renderKustomization, renderManifests } from './render.ts'
 import { parseAllSettings, type Request, toRequest } from './settings.ts'
 import { listSiteSteps, prepareSites } from './sites/prepare.ts'
 import { toName, withPath } from './sources.ts'
-import { buildTableModel, type Prepare, prepareTables } from './tables/prepare.ts'
+import { summarize } from './summary.ts'
+import { prepareTables } from './tables/prepare.ts'
 import { checkEmpty, writeFolder } from './write-folder.ts'
-import type { InitContext } from './live/progress.ts'
 
 /** Only listening shows progress and needs the time. */
 const UNATTENDED: InitContext = { show: () => undefined, isTerminal: false, now: () => 0 }
@@ -53,35 +59,42 @@ export async function init(
     ? await (await import('./live/prepare.ts')).listen(name, complement(flags), context)
     : prepareFiles
   const prepared = await withAnswers(flags, ask, (answered) => prepare(name, complement(answered), supplied))
-  const proposed = epsilon === undefined ? checkChoice(prepared.proposal, choice) : prepared.proposal
+  const proposed = extend(prepared.proposal, (draft) =>
+    epsilon === undefined ? checkChoice(draft, choice) : [],
+  )
   const complete = (proposal: Proposal, isCertain: boolean): Proposal =>
     epsilon === undefined
-      ? withTraining(proposal, choice, isCertain)
+      ? extend(proposal, (draft) => proposeTraining(draft, choice, isCertain))
       : withGuarantee(proposal, choice, epsilon)
   const listFiles = (proposal: Proposal) => [
     ...describeCampaign(name, proposal),
-    { path: MODEL_FILE, content: supplied ?? buildTableModel(proposal, choice) },
+    { path: MODEL_FILE, content: supplied ?? buildTableModel(toDraft(proposal), choice) },
   ]
-  const estimated = complete(proposed, false)
-  const final = await writeFolder(folder, [...listFiles(estimated), ...prepared.entries], async () => {
-    // Reading a large table or decoding every file takes time and memory that grow with the data.
-    const isQuick = prepared.isPartial === true || estimated.dataset.fields.labels !== undefined
-    const options = { isQuick, ...(proposed.sensor && { withoutData: 'nothing is collected yet' }) }
-    const first = await readAsNodes(folder, options)
-    const rows = recount(proposed.rows, first.samples)
-    const groups = proposed.groups && recount(proposed.groups, first.groups)
-    const isCertain = first.samples.size > 0 && !first.signs.some(({ doubtsCount }) => doubtsCount)
-    const proposal = await withMatches(folder, complete({ ...proposed, rows, groups }, isCertain))
-    for (const { path, content } of listFiles(proposal)) writeFileSync(join(folder, path), content)
-    const { findings } = first.findings.some(isError) ? await readAsNodes(folder, options) : first
-    const warnings = [...proposal.warnings, ...judge(findings, proposal, flags)]
-    writeEditorSchema(folder)
-    return { ...proposal, warnings }
-  })
+  const { dataset, sensor, events } = toDraft(proposed)
+  const final = await writeFolder(
+    folder,
+    [...listFiles(complete(proposed, false)), ...prepared.entries],
+    async () => {
+      // Reading a large table or decoding every file takes time and memory that grow with the data.
+      const isQuick = prepared.isPartial === true || dataset.labels !== undefined
+      const options = { isQuick, ...(sensor && { withoutData: 'nothing is collected yet' }) }
+      const first = await readAsNodes(folder, options)
+      const rows = recount(proposed.rows, first.samples)
+      const groups = proposed.groups && recount(proposed.groups, first.groups)
+      const isCertain = first.samples.size > 0 && !first.signs.some(({ doubtsCount }) => doubtsCount)
+      const matches = events && !sensor ? await listMatches(folder) : []
+      const proposal = extend(complete({ ...proposed, rows, groups }, isCertain), () => matches)
+      for (const { path, content } of listFiles(proposal)) writeFileSync(join(folder, path), content)
+      const { findings } = first.findings.some(isError) ? await readAsNodes(folder, options) : first
+      const judged = extend(proposal, (draft) => judge(findings, draft, flags))
+      writeEditorSchema(folder)
+      return judged
+    },
+  )
   const steps =
     prepared.listSteps?.(folder) ??
     (final.siteDataset === undefined ? listNextSteps(folder, name) : listSiteSteps(folder))
-  return [...summarize(folder, final, flags), ...steps].map(sanitize)
+  return [...summarize(folder, toDraft(final), flags), ...steps].map(sanitize)
 }
 
 /** Throws if a flag does not fit the kind of `--data`. */
@@ -96,17 +109,16 @@ function isLive({ data, ...flags }: InitFlags): boolean {
 }
 
 const prepareFiles: Prepare = async (...input) => {
-  const [, { events, within }] = input
-  if ((events ?? within) !== undefined) return await prepareTables(...input)
+  const [name, request] = input
+  const log = await readEventLog(name, request)
+  if (log) return await prepareTables(...input, toLabeler(name, log))
   return (await prepareSites(...input)) ?? (await prepareMedia(...input)) ?? (await prepareTables(...input))
 }
 
-async function withMatches(folder: string, proposal: Proposal): Promise<Proposal> {
-  if (!proposal.events || proposal.sensor) return proposal
+async function listMatches(folder: string): Promise<Remark[]> {
   const { reportMatches } = await import('./events/report.ts')
   // The check of the folder reports what is invalid.
-  const { notes = [], warnings = [] } = (await reportMatches(folder).catch(() => undefined)) ?? {}
-  return { ...proposal, notes: [...proposal.notes, ...notes], warnings: [...proposal.warnings, ...warnings] }
+  return await reportMatches(folder).catch(() => [])
 }
 
 const recount = (estimated: Proposal['rows'], read: Proposal['rows']): Proposal['rows'] =>
@@ -137,15 +149,22 @@ async function readAsNodes(
 const isError = (finding: StartFinding): boolean => blocksRun(finding) || finding.nodes !== undefined
 
 /** Unless it is a draft, throws if the campaign cannot start or a node cannot use its data. Returns the warnings. */
-function judge(findings: readonly StartFinding[], { warnings }: Proposal, { draft }: InitFlags): string[] {
+function judge(findings: readonly StartFinding[], { decisions }: Proposal, { draft }: InitFlags): Remark[] {
   const causes = findings.filter(isError).map(({ message }) => message)
   const advice = findings.flatMap((finding) =>
     finding.kind === 'Unchecked' || isError(finding) ? [] : finding.message,
   )
-  if (causes.length === 0 || draft) return [...causes.map((text) => `cannot train yet: ${text}`), ...advice]
+  if (causes.length === 0 || draft)
+    return [...causes.map((text) => `cannot train yet: ${text}`), ...advice].map((text) =>
+      warn('check', text),
+    )
   const error = `nothing was written, because the campaign could not train: ${formatClauses(causes, 3)}. Give a setting of the data set with --set, or add --draft to get manifests that you can correct`
   // A wrong guess often shows in a warning, and causes the error.
-  throw new Error([error, ...[...warnings, ...advice].map((text) => `Warning: ${text}`)].join('. '))
+  throw new Error(
+    [error, ...[...formatRemarks(decisions, 'warning'), ...advice].map((text) => `Warning: ${text}`)].join(
+      '. ',
+    ),
+  )
 }
 
 async function readModelFile(path: string): Promise<Uint8Array> {
@@ -156,34 +175,6 @@ async function readModelFile(path: string): Promise<Uint8Array> {
     )
   await withPath(`--model ${path}`, Promise.resolve(bytes).then(readModel))
   return bytes
-}
-
-function summarize(folder: string, proposal: Proposal, flags: InitFlags): string[] {
-  const { task, rows, model, notes, warnings } = proposal
-  const [{ column, classes } = {}] = model.fields.outputs ?? []
-  const inputs = (model.fields.inputs ?? []).flatMap(
-    ({ columns, image }) => columns?.map(({ name }) => name) ?? (image ? 'images' : 'audio'),
-  )
-  const { groupBy } = proposal.dataset.fields
-  const { evaluation, privacy: { guarantee } = {} } = proposal.campaign.fields
-  const isGrouped = evaluation?.split === 'Groups' || guarantee !== undefined
-  const nodes = [...rows].map(([node, count]) => (proposal.sensor ? node : `${node} (${count})`))
-  return [
-    `${folder}: ${task}${column === undefined ? '' : ` of ${column}`}${classes ? ` (${formatList(classes, 10)})` : ''}`,
-    `  nodes   ${formatList(nodes, 8)}`,
-    ...(proposal.layout === undefined ? [] : [`  layout  ${proposal.layout}`]),
-    `  inputs  ${formatList(inputs, 12)}`,
-    ...(groupBy ? [`  groups  ${formatList(groupBy, 8)}${isGrouped ? ', held out whole' : ''}`] : []),
-    `  model   ${flags.model ?? (guarantee ? 'linear' : 'built in')}`,
-    ...(guarantee
-      ? [
-          `  privacy epsilon ${guarantee.epsilon} and delta ${guarantee.delta} for each ${groupBy ? 'group' : 'row'}`,
-        ]
-      : []),
-    ...notes.map((text) => `note: ${text}`),
-    ...warnings.map((text) => `warning: ${text}`),
-    `The comments in ${join(folder, MANIFESTS_DIR)} explain each guess.`,
-  ]
 }
 
 /** The last line is the command to run now, so that it can be pasted. */

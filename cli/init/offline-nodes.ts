@@ -1,5 +1,6 @@
 // Lets the rounds of a proposed campaign continue without a node that has died or lost its link.
-import type { CampaignFields, Commented } from './proposal.ts'
+import type { Commented } from './commented.ts'
+import type { CampaignFields } from './decisions.ts'
 
 /** A restarted pod or a brief outage takes less than this, so neither costs the node its round. */
 const OFFLINE_SECONDS = 60

@@ -1,23 +1,8 @@
-// What `init` proposes for some data: parts of the three manifests, with the reason for each guess.
-import type * as z from 'zod'
-import type { Dataset } from '#crds/device-profile/dataset.ts'
-import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
-import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import type { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
+// What `init` proposes for some data. It grows by steps, each of which reads the decisions so far and adds its own.
+import type { Decision, FieldPath, Parts, Setting } from './decisions.ts'
 
 export const TASKS = ['classification', 'regression', 'forecast', 'anomalies'] as const
 export type Task = (typeof TASKS)[number]
-
-export type DatasetFields = Omit<z.input<typeof Dataset>, 'name'>
-export type SensorFields = NonNullable<z.input<typeof DeviceProfileSpec>['sensors']>[number]
-export type ModelFields = Pick<z.input<typeof EdgeModelSpec>, 'inputs' | 'outputs'>
-export type CampaignFields = Partial<z.input<typeof FederatedRoundSpec>>
-
-export interface Commented<Fields> {
-  readonly fields: Fields
-  /** One short sentence for each guess, by the path of its field, such as `training.loss` or `inputs.0.columns.2`. */
-  readonly comments: Readonly<Record<string, string>>
-}
 
 export interface FixedScale {
   readonly center: number
@@ -34,35 +19,52 @@ export interface Proposal {
   readonly groups?: ReadonlyMap<string, number> | undefined
   /** The subject with the most rows among those that were read. It is set only for trees. */
   readonly largestGroup?: { readonly columns: readonly string[]; readonly rows: number } | undefined
-  /** The rounded mean and deviation of a table's numeric inputs and label, by name. `withFixedScales` applies them. */
+  /** The rounded mean and deviation of a table's numeric inputs and label, by name. `fixScales` applies them. */
   readonly scales?: ReadonlyMap<string, FixedScale>
   /** Set if the nodes are sites of which there are only descriptions. Their owners have named the data set. */
   readonly siteDataset?: string
-  readonly dataset: Commented<DatasetFields>
-  /** The data set of `--events`. */
-  readonly events?: Commented<DatasetFields & { readonly name: string }>
-  /** Set if the data set is collected live. `rows` is then an assumption. */
-  readonly sensor?: Commented<SensorFields>
-  /** Fields of the DeviceProfile that are written as a comment, below the comment with the key ''. */
-  readonly example?: Commented<object>
-  readonly model: Commented<ModelFields>
-  /** The renderer adds the references and the quorum. */
-  readonly campaign: Commented<CampaignFields>
-  /** What the user should know, such as the columns that were dropped. */
-  readonly notes: readonly string[]
-  /** What probably makes the result wrong, such as a column that gives the label away. */
-  readonly warnings: readonly string[]
-  /** What a user on a terminal is asked, although the proposal has made a guess. */
-  readonly doubt?: { readonly question: string; readonly flag: 'group' } | undefined
+  readonly decisions: readonly Decision[]
 }
 
-/** Adds settings to a campaign. The fields of `training` are merged, and all others are replaced. */
-export function extendCampaign(proposal: Proposal, added: Commented<CampaignFields>): Proposal {
-  const { fields, comments } = proposal.campaign
-  const training = { ...fields.training, ...added.fields.training }
-  const campaign = {
-    fields: { ...fields, ...added.fields, training },
-    comments: { ...comments, ...added.comments },
+/** A proposal with the fields and comments that its decisions add up to. */
+export interface Draft extends Proposal, Parts {
+  readonly comments: ReadonlyMap<FieldPath, string>
+}
+
+export type Step = (draft: Draft) => readonly Decision[]
+
+export function extend(proposal: Proposal, ...steps: readonly Step[]): Proposal {
+  return steps.reduce(
+    (before, step) => ({ ...before, decisions: [...before.decisions, ...step(toDraft(before))] }),
+    proposal,
+  )
+}
+
+export function toDraft(proposal: Proposal): Draft {
+  const parts: Parts = { dataset: {}, model: {}, campaign: {} }
+  const comments = new Map<FieldPath, string>()
+  for (const setting of proposal.decisions.filter((decision) => decision.kind === 'setting')) {
+    const { subject, evidence } = setting
+    // The comments inside a replaced value no longer explain it.
+    const isReplaced = 'choice' in setting && assign(parts, setting)
+    const inside = isReplaced ? [...comments.keys()].filter((path) => path.startsWith(`${subject}.`)) : []
+    for (const path of inside) comments.delete(path)
+    if (isReplaced && setting.choice === undefined) comments.delete(subject)
+    if (evidence !== undefined) comments.set(subject, evidence)
   }
-  return { ...proposal, campaign }
+  return { ...proposal, ...parts, comments }
+}
+
+/** Returns whether it has replaced a value. */
+function assign(parts: object, { subject, choice }: Setting): boolean {
+  const path = subject.split('.')
+  const key = path.pop() ?? ''
+  const parent = path.reduce(
+    (outer, name) => (outer[name] ??= {}) as Record<string, unknown>,
+    parts as Record<string, unknown>,
+  )
+  const isReplaced = key in parent
+  if (choice === undefined) Reflect.deleteProperty(parent, key)
+  else parent[key] = structuredClone(choice)
+  return isReplaced
 }

@@ -27,8 +27,11 @@ export async function withAnswers<Result extends { readonly proposal: Proposal }
     if (error instanceof Question && ask) return error
     throw error
   })
-  const open = result instanceof Question ? result : result.proposal.doubt
-  const answer = open && (await ask?.(open.question))?.trim()
+  const open =
+    result instanceof Question
+      ? { text: result.question, flag: result.flag }
+      : result.proposal.decisions.flatMap((each) => (each.kind === 'warning' ? (each.question ?? []) : []))[0]
+  const answer = open && (await ask?.(open.text))?.trim()
   if (open && answer) return await withAnswers({ ...flags, ...toFlag(open.flag, answer) }, ask, work)
   if (result instanceof Question) throw result
   return result

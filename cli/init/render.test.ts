@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
 import { readManifests } from '#crds/validation/read.ts'
 import { validate } from '#crds/validation/validate.ts'
-import { extendCampaign, type Proposal } from './proposal.ts'
+import { explain, set, setFields } from './decisions.ts'
+import { extend, type Proposal, toDraft } from './proposal.ts'
 import { renderManifests } from './render.ts'
 
 const STRINGS = [
@@ -25,34 +26,46 @@ const STRINGS = [
   'a\uFFFE\uFFFFb',
 ]
 
+const MODEL = {
+  inputs: [{ columns: [{ name: 'off', categories: STRINGS }] }],
+  outputs: [{ column: 'y', classes: STRINGS }],
+}
 const PROPOSAL: Proposal = {
   task: 'classification',
   rows: new Map([
     ['north', 100],
     ['south', 100],
   ]),
-  dataset: { fields: { hostPath: '/srv/churn/samples.csv' }, comments: {} },
-  model: {
-    fields: {
-      inputs: [{ columns: [{ name: 'off', categories: STRINGS }] }],
-      outputs: [{ column: 'y', classes: STRINGS }],
-    },
-    comments: { 'inputs.0.columns.0': 'A name with\nkind: Secret\u2028in it.' },
-  },
-  campaign: { fields: { training: { loss: { type: 'SoftmaxCrossEntropy' } } }, comments: {} },
-  notes: [],
-  warnings: [],
+  decisions: [
+    set('dataset.hostPath', '/srv/churn/samples.csv'),
+    ...setFields('model', MODEL),
+    explain('model.inputs.0.columns.0', 'A name with\nkind: Secret\u2028in it.'),
+    set('campaign.training.loss', { type: 'SoftmaxCrossEntropy' }),
+  ],
 }
 
+test('a later decision replaces a field, and the comments inside it', () => {
+  const { model, dataset, comments } = toDraft(
+    extend(PROPOSAL, () => [
+      set('model.inputs.0.columns', [{ name: 'x' }]),
+      set('dataset.hostPath', undefined),
+    ]),
+  )
+  expect([model.inputs, dataset, comments.size]).toEqual([[{ columns: [{ name: 'x' }] }], {}, 0])
+  expect(toDraft(PROPOSAL).model).toEqual(MODEL)
+})
+
 test('the manifests are valid, and strings and comments survive YAML 1.1', () => {
-  const settings = {
-    fields: { rounds: 3, training: { epochs: 2 } },
-    comments: { 'training.epochs': 'Few rows.' },
-  }
-  const text = [...renderManifests('007', extendCampaign(PROPOSAL, settings)).values()].join('---\n')
+  const settings = [set('campaign.rounds', 3), set('campaign.training.epochs', 2, 'Few rows.')]
+  const text = [
+    ...renderManifests(
+      '007',
+      extend(PROPOSAL, () => settings),
+    ).values(),
+  ].join('---\n')
   const manifests = readManifests(Buffer.from(text))
   expect(manifests.flatMap((manifest) => validate(manifest).errors)).toEqual([])
-  expect(manifests[1]).toMatchObject({ metadata: { name: '007' }, spec: PROPOSAL.model.fields })
+  expect(manifests[1]).toMatchObject({ metadata: { name: '007' }, spec: MODEL })
   expect(manifests[2]).toMatchObject({ spec: { completion: { minUpdates: 2 } } })
   expect(text).toContain('    # Few rows.\n    epochs: 2\n')
   // kubectl's parser breaks lines at these characters, or rejects them.
@@ -69,8 +82,8 @@ test.each([
 ])('offlineSeconds is written only if the quorum allows a missing node: %j', (each) => {
   const { nodes, quorum, siteDataset, completion } = each
   const rows = new Map(Array.from({ length: nodes }, (_, index) => [`node-${index}`, 100]))
-  const settings = { fields: quorum ? { completion: { minUpdates: quorum } } : {}, comments: {} }
-  const proposal = extendCampaign({ ...PROPOSAL, rows, ...(siteDataset && { siteDataset }) }, settings)
+  const settings = quorum ? [set('campaign.completion.minUpdates', quorum)] : []
+  const proposal = extend({ ...PROPOSAL, rows, ...(siteDataset && { siteDataset }) }, () => settings)
   const text = renderManifests('churn', proposal).get('federated-round.yaml') ?? ''
   expect(readManifests(Buffer.from(text))[0]).toHaveProperty('spec.completion', completion)
 })

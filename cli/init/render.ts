@@ -3,8 +3,11 @@ import { Document, isCollection, isMap, isNode, isScalar, type Node, stringify, 
 import { API_VERSION, SITE_LABEL } from '#crds/common/names.ts'
 import { PORTABLE_YAML } from '#crds/portable-yaml.ts'
 import { sanitize } from '#insights/sanitize.ts'
+import type { Commented } from './commented.ts'
+import type { Parts } from './decisions.ts'
 import { withOfflineSeconds } from './offline-nodes.ts'
-import type { Commented, Proposal } from './proposal.ts'
+import { type Draft, type Proposal, toDraft } from './proposal.ts'
+import { describeLeftOut } from './roles.ts'
 
 export const MODEL_FILE = 'model.onnx'
 
@@ -16,13 +19,14 @@ const ONE_LINE_ITEMS = new Set<unknown>(['columns', 'matchExpressions', 'metrics
 
 /** Returns the text of each manifest by its file name. `name` must be a valid Kubernetes name. */
 export function renderManifests(name: string, proposal: Proposal): Map<string, string> {
+  const draft = toDraft(proposal)
   return new Map([
     [
       'device-profile.yaml',
-      render('DeviceProfile', name, describeProfile(name, proposal)) + renderExample(proposal),
+      render('DeviceProfile', name, describeProfile(name, draft)) + renderExample(draft),
     ],
-    ['edge-model.yaml', render('EdgeModel', name, describeModel(name, proposal))],
-    ['federated-round.yaml', render('FederatedRound', name, describeCampaign(name, proposal))],
+    ['edge-model.yaml', render('EdgeModel', name, describeModel(name, draft))],
+    ['federated-round.yaml', render('FederatedRound', name, describeCampaign(name, draft))],
   ])
 }
 
@@ -39,47 +43,58 @@ function selectNodes({ siteDataset, rows }: Proposal): object {
   return { includeSites: true, nodeSelector: { matchExpressions } }
 }
 
-function describeProfile(name: string, proposal: Proposal): Commented<object> {
-  const { dataset, siteDataset, events, sensor } = proposal
+/** Returns the comments of a part, by their paths below `place`. */
+function listComments({ comments }: Draft, part: keyof Parts, place = ''): Record<string, string> {
+  const own = [...comments].filter(([path]) => path.startsWith(`${part}.`))
+  return Object.fromEntries(own.map(([path, text]) => [place + path.slice(part.length + 1), text]))
+}
+
+function describeProfile(name: string, draft: Draft): Commented<object> {
+  const { dataset, siteDataset, events, sensor } = draft
   const hostPath = 'On a cluster, each node has its data here. A local run reads data/NODE/ instead.'
-  const place = (prefix: string, comments: Commented<object>['comments'] = {}) =>
-    Object.entries(comments).map(([path, text]) => [`${prefix}.${path}`, text] as const)
   return {
     fields: {
-      ...selectNodes(proposal),
-      ...(sensor && { sensors: [sensor.fields] }),
-      datasets: [{ name: siteDataset ?? name, ...dataset.fields }, ...(events ? [events.fields] : [])],
+      ...selectNodes(draft),
+      ...(sensor && { sensors: [sensor] }),
+      datasets: [{ name: siteDataset ?? name, ...dataset }, ...(events ? [events] : [])],
     },
-    comments: Object.fromEntries([
-      ...place('sensors.0', sensor?.comments),
-      ...place('datasets.0', { ...(!sensor && { hostPath }), ...dataset.comments }),
-      ...place('datasets.1', events && { hostPath, ...events.comments }),
-    ]),
+    comments: {
+      ...(!sensor && { 'datasets.0.hostPath': hostPath }),
+      ...(events && { 'datasets.1.hostPath': hostPath }),
+      ...listComments(draft, 'sensor', 'sensors.0.'),
+      ...listComments(draft, 'dataset', 'datasets.0.'),
+      ...listComments(draft, 'events', 'datasets.1.'),
+    },
   }
 }
 
 /** The explanation has two #, so it stays a comment when an editor removes one from each line. */
-function renderExample({ example }: Proposal): string {
+function renderExample({ example, comments }: Draft): string {
   if (!example) return ''
-  const lines = render('', '', { fields: example.fields, comments: {} }, 'flow').split('\n')
+  const lines = render('', '', { fields: example, comments: {} }, 'flow').split('\n')
   const fields = lines.slice(lines.indexOf('spec:') + 1, -1).map((line) => `  # ${line.slice(2)}\n`)
   return [
-    ...(example.comments[''] ?? '').split('\n').map((line) => `  ## ${sanitize(line)}\n`),
+    ...(comments.get('example') ?? '').split('\n').map((line) => `  ## ${sanitize(line)}\n`),
     ...fields,
   ].join('')
 }
 
-function describeModel(name: string, proposal: Proposal): Commented<object> {
-  const { model } = proposal
+function describeModel(name: string, draft: Draft): Commented<object> {
   const source = { storageUri: `configmap://${name}-model/${MODEL_FILE}` }
   const command = `On a cluster, kubectl apply -k puts ${MODEL_FILE} into this ConfigMap.`
-  const fields = { source, ...model.fields, serving: selectNodes(proposal) }
-  return { fields, comments: { source: command, ...model.comments } }
+  const { inputs: reason, ...comments } = listComments(draft, 'model')
+  const leftOut = describeLeftOut(draft.decisions).map((text) => `Left out ${text}.`)
+  const inputs = [reason ?? [], leftOut].flat().join('\n')
+  return {
+    fields: { source, ...draft.model, serving: selectNodes(draft) },
+    comments: { source: command, ...(inputs && { inputs }), ...comments },
+  }
 }
 
-function describeCampaign(name: string, { campaign, rows, siteDataset }: Proposal): Commented<object> {
+function describeCampaign(name: string, draft: Draft): Commented<object> {
+  const { campaign, rows, siteDataset } = draft
   const minUpdates = Math.floor(rows.size / 2) + 1
-  const { rounds, ...fields } = campaign.fields
+  const { rounds, ...fields } = campaign
   const references = {
     modelRef: { name },
     dataset: siteDataset ?? name,
@@ -96,7 +111,7 @@ function describeCampaign(name: string, { campaign, rows, siteDataset }: Proposa
   }
   const described = {
     fields: { ...references, completion: { minUpdates }, ...fields, ...(ofSites && ofSites.fields) },
-    comments: { completion, ...campaign.comments, ...(ofSites && ofSites.comments) },
+    comments: { completion, ...listComments(draft, 'campaign'), ...(ofSites && ofSites.comments) },
   }
   return withOfflineSeconds(described, rows.size)
 }

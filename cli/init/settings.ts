@@ -1,11 +1,11 @@
 // The data set's settings that the user gives with `--set`. They take precedence over what `init` proposes.
 import { parse } from 'yaml'
-import * as z from 'zod'
 import { Dataset } from '#crds/device-profile/dataset.ts'
 import { suggestNames } from '#util/text/close-matches.ts'
 import { formatList } from '#util/text/shorten.ts'
+import { type DatasetFields, type Decision, set, setFields } from './decisions.ts'
 import type { InitFlags } from './flags.ts'
-import type { DatasetFields, Proposal } from './proposal.ts'
+import * as z from 'zod'
 
 /** An object may lack fields, which `init` then proposes. */
 export type Settings = Omit<DatasetFields, 'time' | 'longForm' | 'labels'> & {
@@ -23,8 +23,6 @@ export interface Request extends InitFlags {
   readonly given: Given
   /** The settings of `--events`. */
   readonly ofEvents?: Given
-  /** Set if the label has two classes whose cells are unknown. See `withMadeUpLabel`. */
-  readonly isLabelMadeUp?: boolean
 }
 
 type Fields = Record<string, unknown>
@@ -37,13 +35,13 @@ const MAX_RANGE = 1024
 const EVENTS_PREFIX = 'events.'
 
 export function parseAllSettings({
-  set = [],
+  set: texts = [],
   events,
 }: InitFlags): Pick<Required<Request>, 'given' | 'ofEvents'> {
-  const ofEvents = set.filter((text) => text.startsWith(EVENTS_PREFIX))
+  const ofEvents = texts.filter((text) => text.startsWith(EVENTS_PREFIX))
   if (ofEvents.length > 0 && events === undefined) throw new Error(`--set ${ofEvents[0]}: it needs --events`)
   return {
-    given: parseSettings(set.filter((text) => !ofEvents.includes(text))),
+    given: parseSettings(texts.filter((text) => !ofEvents.includes(text))),
     ofEvents: parseSettings(ofEvents.map((text) => text.slice(EVENTS_PREFIX.length))),
   }
 }
@@ -140,21 +138,22 @@ function merge(base: Fields, added: Fields): Fields {
 }
 
 /** The user's `missing` and `columns` are added to the proposed ones, which the other cells still need. */
-export function withSettings(proposal: Proposal, { settings, removed }: Given): Proposal {
-  const keep = <Value>(all: Readonly<Record<string, Value>>): Record<string, Value> =>
-    Object.fromEntries(Object.entries(all).filter(([field]) => !removed.includes(field)))
-  const proposed: DatasetFields = keep(proposal.dataset.fields)
+export function applySettings(dataset: DatasetFields, { settings, removed }: Given): Decision[] {
+  const proposed: DatasetFields = Object.fromEntries(
+    Object.entries(dataset).filter(([field]) => !removed.includes(field)),
+  )
   const missing = new Set([proposed, settings].flatMap((each) => each.missing ?? []))
   const columns = Map.groupBy(
     [proposed, settings].flatMap((each) => each.columns ?? []),
     ({ name }) => name,
   )
-  const fields = {
+  const merged: Fields = {
     ...merge(proposed, settings),
-    ...(missing.size > 0 && { missing: [...missing] }),
-    ...(columns.size > 0 && {
-      columns: [...columns.values()].map((same) => same.reduce((one, other) => ({ ...one, ...other }))),
-    }),
+    missing: [...missing],
+    columns: [...columns.values()].map((same) => same.reduce((one, other) => ({ ...one, ...other }))),
   }
-  return { ...proposal, dataset: { fields, comments: keep(proposal.dataset.comments) } }
+  return [
+    ...removed.map((field) => set(`dataset.${field as keyof DatasetFields}`, undefined)),
+    ...setFields('dataset', Object.fromEntries(Object.keys(settings).map((field) => [field, merged[field]]))),
+  ]
 }

@@ -55,6 +55,10 @@ const REJECTED: Record<string, readonly Import[]> = {
     ['cli/libraries/simulation', '#cli/model/inspect.ts'],
     ['cli/libraries/dashboard/server', '#cli/model/inspect.ts'],
   ],
+  'init-sources-are-apart': [
+    ['cli/init/tables', '#cli/init/events/log.ts'],
+    ['cli/init/events', '#cli/init/tables/split.ts'],
+  ],
   'insights-are-pure': [
     ['cli/libraries/insights', 'node:fs'],
     ['cli/libraries/insights', '#operator/kube/apply.ts'],

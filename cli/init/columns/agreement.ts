@@ -2,10 +2,10 @@
 // a test set in another unit. The signs compare the nodes' numbers with each other.
 import { normalizeClass } from '#data-readers/table/classes.ts'
 import { DistantNodes } from '#federation/coordinator/summary/distant-nodes.ts'
-import { measure } from '#federation/coordinator/summary/moments.ts'
-import { spreadIndices } from '#simulation/fleet/listed-files.ts'
+import type { Moments } from '#federation/coordinator/summary/moments.ts'
 import { formatList } from '#util/text/shorten.ts'
-import { formatCells, formatNames, type Profile, toNumber } from './profile.ts'
+import { type Remark, warn } from '../decisions.ts'
+import { formatCells, formatNames, type Profile } from './profile.ts'
 
 interface Part {
   readonly names: readonly string[]
@@ -13,7 +13,6 @@ interface Part {
 }
 
 const TEST_SET = 'the test set'
-const MAX_CELLS = 500
 const MAP_VALUES = `map them with --set 'columns=[{name: COLUMN, values: [{text: "OLD", value: "NEW"}]}]', and let clients send the new ones`
 
 /** @param nodes the names of the nodes, in the order of the column's tables */
@@ -22,7 +21,7 @@ export function warnOfDisagreement(
   nodes: readonly string[],
   isLabel: boolean,
   advise: (column: string) => string = () => MAP_VALUES,
-): string[] {
+): Remark[] {
   const spellings = new Map([...column.values.keys()].map((text) => [normalizeClass(text), text]))
   const parts = column.counts.map((counts, at) => ({
     names: [nodes[at] ?? TEST_SET],
@@ -35,9 +34,8 @@ export function warnOfDisagreement(
   if (!first || !second || (!isLabel && [first, second].some(({ values }) => values.size < 2))) return []
   const describe = ({ names, values }: Part): string =>
     `${formatList(names, 3)}: ${formatCells([...values].slice(0, 3))}`
-  return [
-    `column ${formatNames([column])} has no ${isLabel ? 'class' : 'category'} that all data shares (${describe(first)}; ${describe(second)}); if these mean the same, ${advise(column.name)}`,
-  ]
+  const evidence = `column ${formatNames([column])} has no ${isLabel ? 'class' : 'category'} that all data shares (${describe(first)}; ${describe(second)})`
+  return [warn(column.name, evidence, { flag: `if these mean the same, ${advise(column.name)}` })]
 }
 
 function joinOverlapping(parts: readonly Part[]): Part[] {
@@ -53,23 +51,18 @@ function joinOverlapping(parts: readonly Part[]): Part[] {
   return joined
 }
 
-export function warnOfDistantTest(columns: readonly Profile[]): string[] {
-  const found = columns.filter(({ kind, cells, testCells, missing }) => {
-    if (kind !== 'number' || !testCells) return false
-    const summarize = (texts: readonly string[]) => {
-      const picked = Array.from(spreadIndices(texts.length, MAX_CELLS), (row) => texts[row] ?? '')
-      return measure(picked.filter((text) => !missing.has(text)).map(toNumber))
-    }
-    const test = summarize(testCells)
-    return cells.every((first) => {
+export function warnOfDistantTest(columns: readonly Profile[], nodes: number): Remark[] {
+  const found = columns.filter(({ kind, counts, measure }) => {
+    const test = kind === 'number' && counts.length > nodes ? measure()[nodes] : undefined
+    const isDistant = (own: Moments): boolean => {
       const distant = new DistantNodes<0>()
-      distant.add('node', 0, summarize(first))
-      distant.add(TEST_SET, 0, test)
+      distant.add('node', 0, own)
+      distant.add(TEST_SET, 0, test ?? own)
       return distant.list().size > 0
-    })
+    }
+    return test !== undefined && measure().slice(0, nodes).every(isDistant)
   })
   if (found.length === 0) return []
-  return [
-    `the test set's values of ${formatNames(found)} lie far outside those of every node; if they are in another unit, convert the file`,
-  ]
+  const evidence = `the test set's values of ${formatNames(found)} lie far outside those of every node`
+  return [warn(TEST_SET, evidence, { flag: 'if they are in another unit, convert the file' })]
 }

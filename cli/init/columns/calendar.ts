@@ -2,9 +2,11 @@
 import { listSteps } from '#data-readers/cells/table.ts'
 import { toLooseName } from '#data-readers/table/match-columns.ts'
 import { formatList } from '#util/text/shorten.ts'
-import type { DatasetFields, Proposal } from '../proposal.ts'
+import { type DatasetFields, type Decision, note, set } from '../decisions.ts'
+import type { Draft } from '../proposal.ts'
 import type { Given } from '../settings.ts'
 import { getQuantile, type Order } from './order.ts'
+import { listNames } from './profile.ts'
 
 type Calendar = NonNullable<DatasetFields['calendar']>
 
@@ -48,37 +50,28 @@ function chooseParts({ series }: Order, columns: readonly string[]): Calendar {
   return Object.fromEntries(chosen.map(({ part }) => [part, part]))
 }
 
-interface Series {
-  readonly order: Order
-  readonly columns: readonly string[]
-  /** Cells that were made up from descriptions have no real times. */
-  readonly isDescribed: boolean
-}
-
 /** The columns that the user has set are added for any task. */
-export function withCalendar(
-  proposal: Proposal,
-  { order, columns, isDescribed }: Series,
+export function proposeCalendar(
+  { model }: Draft,
+  order: Order,
+  columns: readonly string[],
   given?: Given,
-): Proposal {
-  const { dataset, model } = proposal
-  const proposed = !isDescribed && !given?.removed.includes('calendar') && chooseParts(order, columns)
+): Decision[] {
+  const proposed = !given?.removed.includes('calendar') && chooseParts(order, columns)
   const calendar = { ...proposed, ...given?.settings.calendar }
   const added = PARTS.flatMap(({ part, center, width }) => {
     const name = calendar[part]
     return name === undefined ? [] : { name, scale: { type: 'Fixed' as const, fixed: { center, width } } }
   })
-  const [input] = model.fields.inputs ?? []
-  if (added.length === 0 || !input) return proposal
-  const names = added.map(({ name }) => name)
-  const own = input.columns?.filter(({ name }) => !names.includes(name)) ?? []
+  if (added.length === 0) return []
+  const own = listNames(model.inputs?.[0]?.columns ?? [])
   const reason =
     'These inputs are derived from the time. If the times have offsets or are in UTC, add the local timeZone.'
-  const note = `derived ${formatList(names, PARTS.length)} from the time, which clients of the HTTP API must send too; --set calendar=null leaves them out`
-  return {
-    ...proposal,
-    notes: [...proposal.notes, note],
-    dataset: { fields: { ...dataset.fields, calendar }, comments: { ...dataset.comments, calendar: reason } },
-    model: { ...model, fields: { ...model.fields, inputs: [{ ...input, columns: [...own, ...added] }] } },
-  }
+  const evidence = `derived ${formatList(listNames(added), PARTS.length)} from the time, which clients of the HTTP API must send too`
+  const names = [...new Set([...own, ...listNames(added)])]
+  return [
+    set('dataset.calendar', calendar, reason),
+    ...added.map((column) => set(`model.inputs.0.columns.${names.indexOf(column.name)}`, column)),
+    note('calendar', evidence, { flag: '--set calendar=null leaves them out' }),
+  ]
 }

@@ -1,6 +1,6 @@
 // Describes columns as the entries of an EdgeModel's `inputs`.
 import { sum, sumBy } from '#util/sum.ts'
-import type { DatasetFields, ModelFields } from '../proposal.ts'
+import type { DatasetFields, ModelFields } from '../decisions.ts'
 import type { Profile } from './profile.ts'
 
 type InputFields = NonNullable<ModelFields['inputs']>[number]
@@ -56,3 +56,8 @@ export function declareUnits(used: readonly Profile[]): DatasetFields {
   const columns = used.flatMap(({ name, unit }) => (unit === undefined ? [] : { name, unit }))
   return columns.length > 0 ? { columns } : {}
 }
+
+export const withFillValue = (column: ColumnFields): ColumnFields => ({
+  ...column,
+  missing: { type: column.categories ? 'NoCategory' : 'Mean' },
+})

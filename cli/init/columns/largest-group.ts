@@ -1,14 +1,14 @@
 // Finds the subject with the most rows, which may fill a leaf of a tree alone.
 import { findPerson } from '../privacy/choose-unit.ts'
 import type { Proposal } from '../proposal.ts'
-import { listNames, type Profile } from './profile.ts'
+import { listNames, type RowProfile } from './profile.ts'
 import { findSubjects } from './subjects.ts'
 import type { TargetFlags } from './target.ts'
 
 /** Unless the user has named the groups, subjects also count if they are not held out whole. */
 export function findLargestGroup(
-  columns: readonly Profile[],
-  groups: readonly Profile[],
+  columns: readonly RowProfile[],
+  groups: readonly RowProfile[],
   flags: TargetFlags,
 ): Proposal['largestGroup'] {
   if (flags.model !== 'trees') return undefined
@@ -21,7 +21,7 @@ export function findLargestGroup(
 }
 
 /** A leaf takes rows from all nodes, but separate files may use one number for different subjects. */
-function countLargest(keys: readonly Profile[], isOneTable: boolean): number {
+function countLargest(keys: readonly RowProfile[], isOneTable: boolean): number {
   const sizes = new Map<string, number>()
   for (const [node, first] of keys[0]?.cells.entries() ?? [])
     for (const row of first.keys()) {

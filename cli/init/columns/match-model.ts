@@ -1,18 +1,18 @@
 // Fits columns and a label to the inputs and outputs of the user's model.
 import { TensorProto_DataType as DataType, type ValueInfoProto } from 'onnx-buf'
+import { ELEMENT } from '#data-readers/cells/table.ts'
 import { toLooseName } from '#data-readers/table/match-columns.ts'
-import { product } from '#util/sum.ts'
-import { formatList } from '#util/text/shorten.ts'
 import type { OutputKind } from '#training/data/output-kind.ts'
 import type { Node, ValueInfo } from '#training/graph/graph.ts'
 import { findBatchAxes } from '#training/onnx/batch-axis.ts'
 import { ActivationMatcher, isLogarithm, LAYOUT_OPS } from '#training/onnx/final-activation.ts'
 import { decodeModel, readModel } from '#training/onnx/read.ts'
 import { withDetachedLoss } from '#training/onnx/transforms/detached-loss.ts'
-import { extendCampaign, type Proposal } from '../proposal.ts'
+import { product } from '#util/sum.ts'
+import { formatList } from '#util/text/shorten.ts'
+import { type Decision, note, type Remark, set } from '../decisions.ts'
 import { countValues, type Encoding, hasCategories, type Input } from './inputs.ts'
 import { formatNames, listNames, type Profile } from './profile.ts'
-import { ELEMENT } from '#data-readers/cells/table.ts'
 import type { Target } from './target.ts'
 
 /** A model's input or output, without the batch axis. An axis of unknown size is NaN. */
@@ -180,12 +180,11 @@ function toWords(name: string): string {
 }
 
 /** Shows the assignments that no name supports. */
-export function noteGuesses(inputs: readonly Input[]): string[] {
-  return inputs.flatMap(({ name, columns, isGuessed }) =>
-    isGuessed
-      ? `check inputs: ${JSON.stringify(name)} takes ${formatNames(columns)}, which is guessed from the order of the columns`
-      : [],
-  )
+export function noteGuesses(inputs: readonly Input[]): Remark[] {
+  return inputs.flatMap(({ name, columns, isGuessed }) => {
+    const evidence = `check inputs: ${JSON.stringify(name)} takes ${formatNames(columns)}, which is guessed from the order of the columns`
+    return isGuessed ? note('inputs', evidence) : []
+  })
 }
 
 /** Takes the first columns that fill the input. */
@@ -201,43 +200,32 @@ function takeFitting(port: Port, pool: readonly Profile[]): Input | undefined {
 }
 
 /** Adapts the label and the loss to the model's output. */
-export function fitOutput(proposal: Proposal, { outputs, hasLoss }: Signature, target: Target): Proposal {
+export function fitOutput({ outputs, hasLoss }: Signature, target: Target): Decision[] {
   const port = matchOutput(outputs, target)
   const loss: keyof typeof LOSSES | false | undefined = hasLoss
     ? 'Model'
     : target.classes && product(port.shape) === 1 && 'BinaryCrossEntropy'
-  const training = {
-    ...(loss && { loss: { type: loss } }),
-    ...(outputs.length > 1 && { output: port.name }),
-  } as const
-  const comments = {
-    ...(loss && { 'training.loss': LOSSES[loss] }),
-    ...(outputs.length > 1 && { 'training.output': 'This is the first output that fits the label.' }),
-  }
-  const { output, reasons } = describeOutput(port, target)
-  const model = {
-    fields: { ...proposal.model.fields, outputs: [output] },
-    comments: { ...proposal.model.comments, ...reasons },
-  }
-  return extendCampaign({ ...proposal, model }, { fields: { training }, comments })
+  const chosen = set('campaign.training.output', port.name, 'This is the first output that fits the label.')
+  return [
+    ...(loss ? [set('campaign.training.loss', { type: loss }, LOSSES[loss])] : []),
+    ...(outputs.length > 1 ? [chosen] : []),
+    ...describeOutput(port, target),
+  ]
 }
 
-function describeOutput({ shape, holds }: Signature['outputs'][number], { task, classes, output }: Target) {
+function describeOutput(
+  { shape, holds }: Signature['outputs'][number],
+  { task, classes }: Target,
+): Decision[] {
+  if (classes)
+    return holds ? [set('model.outputs.0.holds', holds, "This follows from the model's last operators.")] : []
   const steps = product(shape)
-  if (classes) {
-    const reasons = holds && { 'outputs.0.holds': "This follows from the model's last operators." }
-    return { output: { ...output, holds }, reasons }
-  }
-  const values = { ...output, holds: 'Values' } as const
-  if (task !== 'forecast' || !(steps > 1)) return { output: values }
-  return {
-    output: { ...values, steps },
-    reasons: { 'outputs.0.steps': `The model returns ${steps} numbers.` },
-  }
+  const ahead = set('model.outputs.0.steps', steps, `The model returns ${steps} numbers.`)
+  return [set('model.outputs.0.holds', 'Values'), ...(task === 'forecast' && steps > 1 ? [ahead] : [])]
 }
 
 /** Returns the first output that fits the label. Throws if none does. */
-function matchOutput(ports: Signature['outputs'], { task, label, classes }: Target) {
+function matchOutput(ports: Signature['outputs'], { task, output, label, classes }: Target) {
   const fits = (size: number): boolean => {
     if (Number.isNaN(size) || task === 'anomalies') return true
     if (classes) return size === classes.length || (size === 1 && classes.length === 2)
@@ -247,7 +235,7 @@ function matchOutput(ports: Signature['outputs'], { task, label, classes }: Targ
   if (found) return found
   const needs = classes ? `has ${classes.length} classes (${formatList(classes, 10)})` : 'is one number'
   throw new Error(
-    `--model returns ${ports.map(formatPort).join(' and ')}, but the label ${JSON.stringify(label?.name)} ${needs}; export the model with that size`,
+    `--model returns ${ports.map(formatPort).join(' and ')}, but the label ${JSON.stringify(label?.name ?? output.column ?? 'of --events')} ${needs}; export the model with that size`,
   )
 }
 

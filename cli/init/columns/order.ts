@@ -1,18 +1,21 @@
-// Finds the columns that order rows in time and divide them into groups, and the window of a forecast.
+// Finds the columns that order rows in time and divide them into groups.
 import { hasIdName, isNamedLikeSubject, NO_GROUP } from '#data-readers/cells/names.ts'
 import { listSteps } from '#data-readers/cells/table.ts'
 import { parseTimeOfDay } from '#data-readers/time/parse-time.ts'
 import { sumBy } from '#util/sum.ts'
+import { type DatasetFields, type Remark, warn } from '../decisions.ts'
 import { checkUnit, guessUnit } from '../privacy/choose-unit.ts'
-import type { Commented, DatasetFields } from '../proposal.ts'
 import type { Settings } from '../settings.ts'
 import type { Grouping, GroupRequest } from './grouping.ts'
 import { chooseGroup } from './groups.ts'
-import { createParser, listNames, listNotations, type Profile, toNumber } from './profile.ts'
+import { createParser, listNames, listNotations, type RowProfile, toNumber } from './profile.ts'
 import { findSubjects, isConstantWithin, mayIdentify } from './subjects.ts'
 import { findColumn } from './target.ts'
 
-export interface Order extends Commented<Pick<DatasetFields, 'time' | 'groupBy'>>, Omit<Grouping, 'group'> {
+export interface Order extends Omit<Grouping, 'group'> {
+  readonly fields: Pick<DatasetFields, 'time' | 'groupBy'>
+  /** The comments of the fields. */
+  readonly reasons?: { readonly time: string; readonly groupBy: string }
   /** The times of each group on each node, in milliseconds. They are NaN without a time column. */
   readonly series: readonly (readonly number[])[]
   readonly holdsOutGroups?: boolean
@@ -23,7 +26,7 @@ export interface OrderRequest extends Omit<GroupRequest, 'isTimed'> {
   readonly isSeries: boolean
   readonly settings: Settings
   /** A column that is no input may still name the subjects. */
-  readonly ignored?: readonly Profile[]
+  readonly ignored?: readonly RowProfile[]
 }
 
 export interface Clock {
@@ -43,14 +46,8 @@ const MAX_REPEATED = 0.01
 const MIN_SORTED = 0.95
 /** A column can name the series only if its values repeat. An unnamed number must also have few values. */
 const SERIES_KEY = { minRepeats: 1.5, maxValues: 100 }
-const WINDOW_ROWS = { daily: 14, monthly: 12, other: 24 }
-const MIN_WINDOWS_PER_SERIES = 5
-/** A gap is longer than this many usual steps: halfway between jitter and a missing row. */
-const GAP_STEPS = 1.5
-/** If gaps are frequent, as weekends are in business days, skipping their windows would leave too few. */
-const MAX_SKIPPED_WINDOWS = 0.25
 
-export function findOrder(columns: readonly Profile[], request: OrderRequest): Order {
+export function findOrder(columns: readonly RowProfile[], request: OrderRequest): Order {
   const { isSeries, settings, ignored = [] } = request
   const clock = findClock(columns, isSeries, settings.time)
   const all = [...columns, ...ignored.filter(({ kind }) => kind !== 'absent')]
@@ -84,10 +81,10 @@ export function findOrder(columns: readonly Profile[], request: OrderRequest): O
 
 /** A guarantee protects whole series, so each person must be one. */
 export function protectSeries(
-  columns: readonly Profile[],
-  groups: readonly Profile[],
+  columns: readonly RowProfile[],
+  groups: readonly RowProfile[],
   request: Omit<OrderRequest, 'isSeries' | 'label'>,
-): Omit<Grouping, 'group'> & { groups: readonly Profile[] } {
+): Omit<Grouping, 'group'> & { groups: readonly RowProfile[] } {
   const unchanged = { groups, omitted: [], warnings: [] }
   if (request.epsilon === undefined || request.group === NO_GROUP) return unchanged
   if ((request.group ?? request.settings.groupBy) !== undefined)
@@ -96,15 +93,15 @@ export function protectSeries(
   if (!guess?.group) return unchanged
   const { group, ...unit } = guess
   // A smaller unit would cut the series into pieces, and protect no more.
-  const isLarger = (outer: Profile): boolean =>
+  const isLarger = (outer: RowProfile): boolean =>
     isConstantWithin(outer, group) && !isConstantWithin(group, outer)
   return groups.length > 0 && groups.every(isLarger) ? unchanged : { groups: [group], ...unit }
 }
 
 export function describeOrder(
-  columns: readonly Profile[],
+  columns: readonly RowProfile[],
   clock: Clock | undefined,
-  groups: readonly Profile[],
+  groups: readonly RowProfile[],
   isSeries: boolean,
 ): Order {
   const times = clock?.times ?? columns[0]?.cells.map((first) => first.map(() => NaN)) ?? []
@@ -114,26 +111,34 @@ export function describeOrder(
     ...(clock && { time: clock.time }),
     ...(groups.length > 0 && { groupBy: listNames(groups) }),
   }
-  const reasons = Object.entries({ time: 'Rows are ordered by this column.', groupBy })
-  const comments = Object.fromEntries(reasons.filter(([field]) => field in fields))
-  return { fields, comments, series, omitted: [], warnings: listWarnings(clock, series, isSeries) }
+  const reasons = { time: 'Rows are ordered by this column.', groupBy }
+  return { fields, reasons, series, omitted: [], warnings: listWarnings(clock, series, isSeries) }
 }
 
-function listWarnings(clock: Clock | undefined, series: Order['series'], isSeries: boolean): string[] {
-  if (!clock) return isSeries ? ['no column holds times, so the rows are taken to be in time order'] : []
+function listWarnings(clock: Clock | undefined, series: Order['series'], isSeries: boolean): Remark[] {
+  if (!clock)
+    return isSeries
+      ? [warn('time', 'no column holds times', { choice: 'the rows are taken to be in time order' })]
+      : []
   const { column, format, pattern } = clock.time
   const name = JSON.stringify(column)
   const order = pattern
-    ? `the dates of ${name} are closest together if they begin with the year; check time.pattern, which is ${JSON.stringify(pattern)}`
-    : `the dates of ${name} may begin with the day or the month; check time.format, which is ${format}, or set time.pattern if they begin with the year`
-  const repeats = `the times of ${name} repeat; name the columns that tell the series apart with --set groupBy=COLUMN, or combine the rows of one time with --set stepSeconds=N`
+    ? warn(column, `the dates of ${name} are closest together if they begin with the year`, {
+        flag: `check time.pattern, which is ${JSON.stringify(pattern)}`,
+      })
+    : warn(column, `the dates of ${name} may begin with the day or the month`, {
+        flag: `check time.format, which is ${format}, or set time.pattern if they begin with the year`,
+      })
+  const repeats = warn(column, `the times of ${name} repeat`, {
+    flag: 'name the columns that tell the series apart with --set groupBy=COLUMN, or combine the rows of one time with --set stepSeconds=N',
+  })
   const isRepeated = isSeries && getRepeatedShare(series) > MAX_REPEATED
   return [...(clock.isAmbiguous ? [order] : []), ...(isRepeated ? [repeats] : [])]
 }
 
 /** In a plain table, a date that the rows are not sorted by is only an attribute, such as a birthday. */
 export function findClock(
-  columns: readonly Profile[],
+  columns: readonly RowProfile[],
   isSeries: boolean,
   given?: Settings['time'],
 ): Clock | undefined {
@@ -156,8 +161,8 @@ export function findClock(
 }
 
 function readClock(
-  column: Profile,
-  columns: readonly Profile[],
+  column: RowProfile,
+  columns: readonly RowProfile[],
   given: Settings['time'] = {},
 ): Clock | undefined {
   const hasNotation = (given.format ?? given.pattern) !== undefined
@@ -188,12 +193,16 @@ function readClock(
 
 const isMidnight = (time: number): boolean => Number.isNaN(time) || time % DAY_MS === 0
 
-function findHours(times: Clock['times'], columns: readonly Profile[], given?: string): Profile | undefined {
+function findHours(
+  times: Clock['times'],
+  columns: readonly RowProfile[],
+  given?: string,
+): RowProfile | undefined {
   if (given !== undefined) return findColumn('--set time.timeOfDayColumn', given, columns)
   return times.every((own) => own.every(isMidnight)) ? columns.find(isTimeOfDay) : undefined
 }
 
-function isTimeOfDay({ kind, name, values }: Profile): boolean {
+function isTimeOfDay({ kind, name, values }: RowProfile): boolean {
   if (kind === 'clock') return true
   return HOUR_NAME.test(name) && [...values.keys()].every((text) => parseTimeOfDay(text) !== undefined)
 }
@@ -204,17 +213,17 @@ function isSorted({ times }: Clock): boolean {
 }
 
 const findGivenGroups = (
-  columns: readonly Profile[],
+  columns: readonly RowProfile[],
   names: readonly string[] | undefined,
-): Profile[] | undefined => names?.map((name) => findColumn('--set groupBy', name, columns))
+): RowProfile[] | undefined => names?.map((name) => findColumn('--set groupBy', name, columns))
 
 /** Returns the columns that tell the series apart. `tags` does so already. */
 export function findSeries(
-  columns: readonly Profile[],
+  columns: readonly RowProfile[],
   clock: Clock | undefined,
   { group, settings, label }: Pick<OrderRequest, 'group' | 'settings' | 'label'>,
-  tags: readonly Profile[] = [],
-): Profile[] {
+  tags: readonly RowProfile[] = [],
+): RowProfile[] {
   if (group !== undefined) return group === NO_GROUP ? [] : [findColumn('--group', group, columns)]
   if (settings.groupBy) return findGivenGroups(columns, settings.groupBy) ?? []
   const repeating = columns.filter(
@@ -242,7 +251,7 @@ export function findSeries(
 }
 
 /** Whether the label changes far less within each value's rows than from row to row, as when sensors take turns. */
-function smoothsLabel({ cells }: Profile, label: Profile): boolean {
+function smoothsLabel({ cells }: RowProfile, label: RowProfile): boolean {
   const measure = (values: readonly number[]): number =>
     sumBy(listSteps(values), (step) => Math.abs(step) || 0)
   const values = label.cells.map((first) => first.slice(0, MAX_SMOOTHED).map(toNumber))
@@ -255,10 +264,10 @@ function smoothsLabel({ cells }: Profile, label: Profile): boolean {
 /** Adds the column that leaves the fewest repeated times, until none repeat. Returns none if that fails. */
 function separateSeries(
   { times }: Clock,
-  candidates: readonly Profile[],
-  tags: readonly Profile[],
-): Profile[] {
-  let best = { groups: [] as Profile[], share: getRepeatedShare(divide(times, tags)) }
+  candidates: readonly RowProfile[],
+  tags: readonly RowProfile[],
+): RowProfile[] {
+  let best = { groups: [] as RowProfile[], share: getRepeatedShare(divide(times, tags)) }
   for (let count = 0; count < MAX_GROUP_COLUMNS && best.share > MAX_REPEATED; count++) {
     const { groups: before } = best
     for (const column of new Set(candidates)) {
@@ -270,7 +279,7 @@ function separateSeries(
   return best.share > MAX_REPEATED ? [] : best.groups
 }
 
-function divide(times: Clock['times'], groups: readonly Profile[]): number[][] {
+function divide(times: Clock['times'], groups: readonly RowProfile[]): number[][] {
   return times.flatMap((own, node) => [
     ...Map.groupBy(own, (_time, row) => groups.map(({ cells }) => cells[node]?.[row]).join('\0')).values(),
   ])
@@ -279,26 +288,6 @@ function divide(times: Clock['times'], groups: readonly Profile[]): number[][] {
 function getRepeatedShare(series: Order['series']): number {
   const valid = series.map((times) => times.filter((time) => !Number.isNaN(time)))
   return 1 - sumBy(valid, (times) => new Set(times).size) / sumBy(valid, ({ length }) => length)
-}
-
-/** A window covers a day of hourly rows, two weeks of daily rows or a year of monthly rows, if the series are long enough. */
-export function chooseWindow(
-  { series }: Order,
-  maximumRows: number,
-): { rows: number; maximumGapSeconds?: number } {
-  const steps = series
-    .flatMap((times) => listSteps(times.toSorted((one, other) => one - other)))
-    .filter((step) => step > 0)
-  const step = getQuantile(steps)
-  const days = Math.round(step / DAY_MS)
-  const isMonthly = days >= 28 && days <= 31
-  const usual = WINDOW_ROWS[days === 1 ? 'daily' : isMonthly ? 'monthly' : 'other']
-  const medianRows = getQuantile(series.map(({ length }) => length))
-  const longest = series.length > 0 ? Math.floor(medianRows / MIN_WINDOWS_PER_SERIES) : usual
-  const rows = Math.max(1, Math.min(usual, longest, maximumRows))
-  const gapMs = GAP_STEPS * step
-  const skipped = rows * steps.filter((other) => other > gapMs).length
-  return { rows, ...(skipped < steps.length * MAX_SKIPPED_WINDOWS && { maximumGapSeconds: gapMs / 1000 }) }
 }
 
 export function getQuantile(values: readonly number[], share = 0.5): number {

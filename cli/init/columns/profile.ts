@@ -1,14 +1,16 @@
 // Decides what each column holds, from the cells of all nodes.
+import { hasIdName } from '#data-readers/cells/names.ts'
+import { type Cells, type ColumnTable, listSteps } from '#data-readers/cells/table.ts'
 import { isLong, normalizeClass } from '#data-readers/table/classes.ts'
 import { quote } from '#data-readers/table/diagnosis.ts'
 import { toLooseName } from '#data-readers/table/match-columns.ts'
 import { isMissing, MAYBE_VALUE } from '#data-readers/table/missing.ts'
 import { parseNumber } from '#data-readers/table/parse-cell.ts'
 import { parseTimeOfDay, TimeParser, type TimeSettings } from '#data-readers/time/parse-time.ts'
+import { EMPTY, measure, type Moments, pool } from '#federation/coordinator/summary/moments.ts'
+import { spreadIndices } from '#simulation/fleet/listed-files.ts'
 import { sum, sumBy } from '#util/sum.ts'
 import { formatList } from '#util/text/shorten.ts'
-import { hasIdName } from '#data-readers/cells/names.ts'
-import { type Cells, type ColumnTable, listSteps } from '#data-readers/cells/table.ts'
 
 /** The kinds of columns, each with the reason to leave such a column out. */
 export const REASONS = {
@@ -29,15 +31,16 @@ export const REASONS = {
 }
 type Kind = keyof typeof REASONS
 
+/** What every kind of source knows about a column. */
 export interface Profile {
   readonly name: string
   readonly kind: Kind
-  /** The first cells of each node. */
-  readonly cells: readonly (readonly string[])[]
   /** How often each cell occurs on each node, and then in the test set. */
   readonly counts: readonly ReadonlyMap<string, number>[]
-  /** The first cells of the test set. */
-  readonly testCells?: readonly string[] | undefined
+  /** Returns the moments of each node, and then of the test set, as if all of their rows had been measured. */
+  readonly measure: () => Moments[]
+  /** Set if it has a spread of numbers beyond `values`, of which only the moments are known. */
+  readonly hasUnlisted?: boolean
   /** The number of rows with each value, in sorted order. Spellings that nodes read as one value are merged. */
   readonly values: ReadonlyMap<string, number>
   /** The number of rows with each cell that stands for a missing value. */
@@ -48,6 +51,30 @@ export interface Profile {
   readonly size?: number | undefined
   readonly unit?: string | undefined
 }
+
+/** A column of a source that has rows: the cells at one position belong together. */
+export interface RowProfile extends Profile {
+  /** The first cells of each node. */
+  readonly cells: readonly (readonly string[])[]
+  /** The first cells of the test set. */
+  readonly testCells?: readonly string[] | undefined
+}
+
+export const hasRows = (column: Profile | undefined): column is RowProfile =>
+  column !== undefined && 'cells' in column
+
+/** One node's part of a column, as a description gives it. */
+export interface ColumnSummary extends Omit<Cells, 'first'> {
+  /** The moments of the numbers that `counts` does not list. */
+  readonly unlisted?: Moments | undefined
+}
+
+interface Table<Part> {
+  readonly rows: number
+  readonly columns: ReadonlyMap<string, Part>
+}
+
+type Unclassified = Omit<Profile, 'kind'>
 
 /** A value in fewer rows may point to a person. */
 export const RARE_ROWS = 5
@@ -65,18 +92,46 @@ const SCATTERED = { values: 10, rowsPerRare: 5 }
 /** In its first `rows`, a counter has `share` of its steps within one part in `jitterParts` of the expected one. */
 const COUNTER = { rows: 1000, share: 0.95, jitterParts: 100 }
 const MIN_PARSED = 0.9
+/** For each node. That is enough for one digit. */
+const MAX_MEASURED = 2000
 const MONTH_DAYS = 31
 const TIME_NAME = /time|date|^(?:ts|t|epoch|step)$/i
 
 const hasDigit = (text: string): boolean => /\d/.test(text)
 const isPadded = (text: string): boolean => /^0\d/.test(text)
 export const listNames = (columns: readonly { name: string }[]): string[] => columns.map(({ name }) => name)
-export const formatNames = (columns: readonly Profile[]): string => formatCells(listNames(columns))
+export const formatNames = (columns: readonly { name: string }[]): string => formatCells(listNames(columns))
 export const formatCells = (texts: readonly string[]): string => formatList(texts.map(quote), 10)
 export const toNumber = (text: string): number => parseNumber(text)?.value ?? NaN
 
 /** The test set adds its values, because it is read with the same categories. */
-export function profileColumns(nodes: readonly ColumnTable[], test?: ColumnTable): Profile[] {
+export function profileColumns(nodes: readonly ColumnTable[], test?: ColumnTable): RowProfile[] {
+  const tables = test ? [...nodes, test] : nodes
+  return alignColumns(nodes, test).map(([name, found]) => {
+    const cells = found.slice(0, nodes.length).map((column) => column?.first ?? [])
+    const profile = profileColumn(name, found, cells, (missing) =>
+      found.map((part, at) => measureCells(part?.first ?? [], missing, tables[at]?.rows ?? 0)),
+    )
+    return { ...profile, cells, testCells: found[nodes.length]?.first }
+  })
+}
+
+export function profileSummaries(nodes: readonly Table<ColumnSummary>[]): Profile[] {
+  const measureSummary = (part: ColumnSummary | undefined, missing: Profile['missing']): Moments =>
+    [...(part?.counts ?? [])]
+      .filter(([text]) => !missing.has(text) && Number.isFinite(toNumber(text)))
+      .map(([text, count]) => ({ count, mean: toNumber(text), squares: 0 }))
+      .reduce(pool, part?.unlisted ?? EMPTY)
+  return alignColumns(nodes).map(([name, found]) =>
+    profileColumn(name, found, [], (missing) => found.map((part) => measureSummary(part, missing))),
+  )
+}
+
+/** Returns each column's part of each table. */
+function alignColumns<Part>(
+  nodes: readonly Table<Part>[],
+  test?: Table<Part>,
+): (readonly [string, (Part | undefined)[]])[] {
   const tables = test ? [...nodes, test] : nodes
   const indexes = tables.map(
     ({ columns }) => new Map([...columns].map(([name, cells]) => [toLooseName(name), cells])),
@@ -86,26 +141,48 @@ export function profileColumns(nodes: readonly ColumnTable[], test?: ColumnTable
   const names = new Set(
     all.filter((name) => nodes[0]?.columns.has(name) === true || !respelled.has(toLooseName(name))),
   )
-  return [...names].map((name) => {
-    const found = tables.map(({ columns }, at) => columns.get(name) ?? indexes[at]?.get(toLooseName(name)))
-    const present = found.filter((cells) => cells !== undefined)
-    const cells = found.slice(0, nodes.length).map((column) => column?.first ?? [])
-    const testCells = found[nodes.length]?.first
-    const column = {
-      name,
-      cells,
-      counts: found.map((column) => column?.counts ?? new Map<string, number>()),
-      testCells,
-      size: present[0]?.size,
-      unit: present.find(({ unit }) => unit)?.unit,
-      ...sortValues(present),
-    }
-    return { ...column, kind: present.length < tables.length ? 'absent' : findKind(column) }
-  })
+  return [...names].map((name) => [
+    name,
+    tables.map(({ columns }, at) => columns.get(name) ?? indexes[at]?.get(toLooseName(name))),
+  ])
 }
 
+function profileColumn(
+  name: string,
+  found: readonly (ColumnSummary | undefined)[],
+  cells: RowProfile['cells'],
+  measureParts: (missing: Profile['missing']) => Moments[],
+): Profile {
+  const present = found.filter((part) => part !== undefined)
+  const hasUnlisted = present.some(({ unlisted }) => unlisted)
+  const sorted = sortValues(present, hasUnlisted)
+  let moments: Moments[] | undefined
+  const column = {
+    name,
+    counts: found.map((part) => part?.counts ?? new Map<string, number>()),
+    measure: () => (moments ??= measureParts(sorted.missing)),
+    hasUnlisted,
+    size: present[0]?.size,
+    unit: present.find(({ unit }) => unit)?.unit,
+    ...sorted,
+  }
+  return { ...column, kind: present.length < found.length ? 'absent' : findKind(column, cells) }
+}
+
+function measureCells(first: readonly string[], missing: Profile['missing'], rows: number): Moments {
+  const picked = Array.from(spreadIndices(first.length, MAX_MEASURED), (row) => first[row] ?? '')
+  const values = picked.filter((text) => !missing.has(text)).map(toNumber)
+  const { count, mean, squares } = measure(values.filter(Number.isFinite))
+  const factor = rows / picked.length
+  return count === 0 ? EMPTY : { count: count * factor, mean, squares: squares * factor }
+}
+
+export const countDistinct = ({ values, hasUnlisted }: Unclassified): number =>
+  hasUnlisted ? Infinity : values.size
+
 function sortValues(
-  columns: readonly Cells[],
+  columns: readonly ColumnSummary[],
+  hasUnlisted: boolean,
 ): Pick<Profile, 'values' | 'missing' | 'isNumeric' | 'isInteger'> {
   const counts = new Map<string, number>()
   for (const column of columns)
@@ -113,7 +190,7 @@ function sortValues(
   const numbers = new Map([...counts.keys()].map((text) => [text, toNumber(text)]))
   const isWord = (text: string): boolean => Number.isNaN(numbers.get(text))
   const words = [...counts.keys()].filter((text) => isWord(text) && !isMissing(text))
-  const distinct = [...counts.keys()].filter((text) => !isWord(text)).length
+  const distinct = hasUnlisted ? Infinity : [...counts.keys()].filter((text) => !isWord(text)).length
   // Beside a code such as 038, a word is another code.
   const allowsWords =
     distinct > 2 * MAX_MARKERS && !(words.some(hasDigit) && [...counts.keys()].some(isPadded))
@@ -143,17 +220,17 @@ function sortValues(
     values: new Map(values),
     missing: new Map([...counts].filter(([text]) => lacksValue(text))),
     isNumeric,
-    isInteger: isNumeric && values.every(([text]) => Number.isInteger(numbers.get(text))),
+    isInteger: isNumeric && !hasUnlisted && values.every(([text]) => Number.isInteger(numbers.get(text))),
   }
 }
 
-function findKind(column: Omit<Profile, 'kind'>): Kind {
+function findKind(column: Unclassified, cells: RowProfile['cells']): Kind {
   const { values, isNumeric, size } = column
-  if (values.size === 0) return 'empty'
-  if (size !== undefined) return isNumeric ? 'number' : 'text'
+  if (countDistinct(column) === 0) return 'empty'
+  if (size !== undefined || column.hasUnlisted) return isNumeric ? findNumberKind(column) : 'text'
   if (values.size === 1 && (isNumeric || column.missing.size === 0)) return 'constant'
   if (holdsTimes(column)) return 'time'
-  if (isIdentifier(column)) return 'identifier'
+  if (isIdentifier(column, cells)) return 'identifier'
   return isNumeric ? findNumberKind(column) : findTextKind(column)
 }
 
@@ -163,23 +240,23 @@ export function mayBeCode({ kind, isInteger, values }: Profile): boolean {
 }
 
 /** Ten digits are a Unix time or a telephone number, so numbers also need a fitting name. */
-function holdsTimes(column: Omit<Profile, 'kind'>): boolean {
+function holdsTimes(column: Unclassified): boolean {
   return (!column.isNumeric || TIME_NAME.test(column.name)) && listNotations(column).length > 0
 }
 
-function isIdentifier(column: Omit<Profile, 'kind'>): boolean {
+function isIdentifier(column: Unclassified, cells: RowProfile['cells']): boolean {
   const { name, isNumeric, isInteger } = column
-  return (hasIdName(name) && (isInteger || !isNumeric)) || (isNumeric && countsRows(column))
+  return (hasIdName(name) && (isInteger || !isNumeric)) || (isNumeric && countsRows(column, cells))
 }
 
-function findNumberKind(column: Omit<Profile, 'kind'>): Kind {
+function findNumberKind(column: Unclassified): Kind {
   const { name, values, isInteger } = column
   if (WEIGHT_NAME.test(name)) return 'weight'
   const isCode = values.size > 2 && [...values.keys()].some((text) => CODE.test(text) && text.length > 2)
   return isInteger && isCode ? findTextKind(column) : 'number'
 }
 
-function findTextKind({ values }: Omit<Profile, 'kind'>): Kind {
+function findTextKind({ values }: Unclassified): Kind {
   const texts = [...values.keys()]
   if (texts.every((text) => /[:.]/.test(text) && parseTimeOfDay(text) !== undefined)) return 'clock'
   const rows = sum(values.values())
@@ -191,7 +268,7 @@ function findTextKind({ values }: Omit<Profile, 'kind'>): Kind {
 }
 
 /** Whether the numbers rise by 1 from row to row, or steadily under a name such as `time`. */
-function countsRows({ name, cells, isInteger }: Omit<Profile, 'kind'>): boolean {
+function countsRows({ name, isInteger }: Unclassified, cells: RowProfile['cells']): boolean {
   const isTime = TIME_NAME.test(name)
   if (!isInteger && !isTime) return false
   const starts = cells.map((first) => first.slice(0, COUNTER.rows))

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { operator, type Node } from '#training/graph/graph.ts'
+import { type ColumnTable, toCells } from '#data-readers/cells/table.ts'
+import { type Node, operator } from '#training/graph/graph.ts'
 import { COMPILED_OPSET, writeModel } from '#training/onnx/write.ts'
 import { Random } from '#training/random.ts'
+import { proposeForTables } from '../testing/view.ts'
 import { readSignature, type Signature } from './match-model.ts'
-import { proposeForTables } from './propose.ts'
-import { type ColumnTable, toCells } from '#data-readers/cells/table.ts'
 import type { TargetFlags } from './target.ts'
 
 type Make = (row: number) => string | number
@@ -35,9 +35,9 @@ function propose(columns: Record<string, Make>, flags: TargetFlags = {}, model?:
     location: { hostPath: '/srv/a/b.csv' },
   }
   const proposal = proposeForTables(data, { label: 'y', ...flags }, model)
-  const { inputs = [], outputs: [output] = [] } = proposal.model.fields
+  const { inputs = [], outputs: [output] = [] } = proposal.model
   const names = inputs.map((input) => input.columns?.map(({ name }) => name))
-  return { ...proposal.campaign.fields, ...proposal, inputs, output, names }
+  return { ...proposal.campaign, ...proposal, inputs, output, names }
 }
 
 describe('columns', () => {
@@ -104,7 +104,7 @@ describe('columns', () => {
 
   it('declares stray words, sentinels and empty labels as missing', () => {
     const c: Make = (row) => ['Offline', -999][row] ?? row % 50
-    expect(propose({ c, y: cycle('a', 'b', '') }).dataset.fields.missing).toEqual(['Offline', '-999', ''])
+    expect(propose({ c, y: cycle('a', 'b', '') }).dataset.missing).toEqual(['Offline', '-999', ''])
   })
 
   it('joins the values of all nodes and the test set, and drops a column that one of them lacks', () => {
@@ -117,9 +117,7 @@ describe('columns', () => {
       { nodes, test, location: { hostPath: '/a/b.csv' } },
       { label: 'y' },
     )
-    expect(model.fields.inputs?.[0]?.columns?.slice(1)).toEqual([
-      { name: 'plan', categories: ['a', 'b', 'c'] },
-    ])
+    expect(model.inputs?.[0]?.columns?.slice(1)).toEqual([{ name: 'plan', categories: ['a', 'b', 'c'] }])
     expect(notes[0]).toBe('left out "extra": not in all of the data')
   })
 
@@ -185,9 +183,9 @@ describe('the label', () => {
     ['plus and minus are classes', cycle('+', '-', ''), {}, { classes: ['+', '-'] }],
     ['many integers are numbers', (row) => row % 50, {}, { scale: STANDARD }],
     ['the flag decides', cycle(3, 4, 5), { task: 'regression' }, { scale: STANDARD }],
-    ['a horizon makes a forecast', noise(2), { horizon: 3 }, { scale: STANDARD, ahead: 3 }],
+    ['a horizon makes a forecast', noise(2), { horizon: 3 }, { scale: { type: 'Fixed' }, ahead: 3 }],
   ])('%s', (_title, y, flags, expected) => {
-    expect(propose({ y }, flags).output).toEqual({ column: 'y', ...expected })
+    expect(propose({ y }, flags).output).toMatchObject({ column: 'y', ...expected })
   })
 
   it.each<[Record<string, Make>, TargetFlags, string]>([
@@ -279,7 +277,7 @@ describe('times and groups', () => {
     ],
   ])('handles %s', (_title, columns, flags, ...[fields, split]) => {
     const { dataset, evaluation } = propose(columns, flags)
-    expect([dataset.fields, evaluation?.split]).toEqual([{ hostPath: '/srv/a/b.csv', ...fields }, split])
+    expect([dataset, evaluation?.split]).toEqual([{ hostPath: '/srv/a/b.csv', ...fields }, split])
   })
 
   it.each<[string, Make, object]>([

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { Random } from '#training/random.ts'
-import { proposeForTables } from './propose.ts'
 import { toCells } from '#data-readers/cells/table.ts'
+import { Random } from '#training/random.ts'
+import { proposeForTables } from '../testing/view.ts'
 import type { TargetFlags } from './target.ts'
 
 type Make = (row: number, node: number) => string | number
@@ -30,9 +30,9 @@ function propose(columns: Record<string, Make>, flags: TargetFlags = {}) {
     { nodes, location: { hostPath: '/a/b' } },
     { label: 'y', ...flags },
   )
-  const inputs = model.fields.inputs?.[0]?.columns?.map(({ name }) => name).filter((name) => name !== 'x')
+  const inputs = model.inputs?.[0]?.columns?.map(({ name }) => name).filter((name) => name !== 'x')
   return {
-    group: campaign.fields.evaluation?.split === 'Groups' ? dataset.fields.groupBy?.join() : undefined,
+    group: campaign.evaluation?.split === 'Groups' ? dataset.groupBy?.join() : undefined,
     inputs,
     warnings,
   }

@@ -1,10 +1,10 @@
 // Finds the columns that number patients, users or engines, by their values as well as their names.
 import { isNamedLikeSubject, NUMBER, PERSON, THING, toPlain } from '#data-readers/cells/names.ts'
 import { sum, sumBy } from '#util/sum.ts'
-import { type Profile, toNumber } from './profile.ts'
+import { type RowProfile, toNumber } from './profile.ts'
 
 export interface Subject {
-  readonly column: Profile
+  readonly column: RowProfile
   /** A person's rows are held out together even if they are sorted by time. */
   readonly isPerson: boolean
   /** Whether the name alone says what the column is. */
@@ -39,12 +39,12 @@ const MAX_RUNS_PER_VALUE = 1.5
 export const MIN_UNSHARED = 0.9
 
 /** Whether the column's values may be names of something, and nearly every row has one. */
-export function mayIdentify(column: Profile): boolean {
+export function mayIdentify(column: RowProfile): boolean {
   const { missing, values } = column
   return isDiscrete(column) && sum(missing.values()) <= sum(values.values()) / MIN_VALUES_PER_MISSING
 }
 
-export function isDiscrete({ kind, isInteger, size }: Profile): boolean {
+export function isDiscrete({ kind, isInteger, size }: RowProfile): boolean {
   if (size !== undefined) return false
   return kind === 'number' || kind === 'constant'
     ? isInteger
@@ -52,7 +52,7 @@ export function isDiscrete({ kind, isInteger, size }: Profile): boolean {
 }
 
 /** Returns the likeliest column first. */
-export function findSubjects(columns: readonly Profile[]): Subject[] {
+export function findSubjects(columns: readonly RowProfile[]): Subject[] {
   const rated = columns.filter(mayIdentify).flatMap((column) => rate(column, columns) ?? [])
   rated.sort((one, other) => other.score - one.score)
   // What never changes for a subject describes it, as a patient's age does, unless it numbers a larger group.
@@ -64,7 +64,7 @@ export function findSubjects(columns: readonly Profile[]): Subject[] {
   )
 }
 
-function rate(column: Profile, columns: readonly Profile[]): (Subject & { score: number }) | undefined {
+function rate(column: RowProfile, columns: readonly RowProfile[]): (Subject & { score: number }) | undefined {
   const { name, cells } = column
   const isPerson = PERSON.test(toPlain(name))
   const isNamed = isNamedLikeSubject(name)
@@ -94,7 +94,7 @@ function rateNamed({ column, isPerson, fewest }: Subject, layout: Layout): numbe
 function rateUnnamed(
   { column, fewest }: Subject,
   layout: Layout,
-  columns: readonly Profile[],
+  columns: readonly RowProfile[],
 ): number | undefined {
   const isApart = areApart(layout)
   const isRun = isContiguous(layout)
@@ -113,7 +113,7 @@ function rateUnnamed(
   return signs >= (isNumbered(column) ? 2 : 3) ? signs + Number(isRising) + 2 * Number(isApart) : undefined
 }
 
-function describeLayout({ cells }: Profile): Layout {
+function describeLayout({ cells }: RowProfile): Layout {
   let runs = 0
   const sizes = cells.map((first) => {
     const own = new Map<string, number>()
@@ -127,13 +127,13 @@ function describeLayout({ cells }: Profile): Layout {
 }
 
 const isContiguous = ({ runs, distinct }: Layout): boolean => runs <= MAX_RUNS_PER_VALUE * distinct
-const isNumbered = ({ values }: Profile): boolean => [...values.keys()].every((text) => /\d/.test(text))
+const isNumbered = ({ values }: RowProfile): boolean => [...values.keys()].every((text) => /\d/.test(text))
 const { compare } = new Intl.Collator('en', { numeric: true })
 const isAscending = (texts: readonly string[]): boolean =>
   texts.every((text, at) => at === 0 || compare(texts[at - 1] ?? '', text) < 0)
 
 /** A class of a sorted quantity, such as an age group, never returns to an earlier value. */
-function isSortedLike(column: Profile): boolean {
+function isSortedLike(column: RowProfile): boolean {
   const { runs, distinct } = describeLayout(column)
   return runs === distinct
 }
@@ -144,7 +144,7 @@ function areApart({ sizes, distinct }: Layout): boolean {
 }
 
 /** Whether most rows add 1. With `within`, any rise will do, if it starts again when that column changes. */
-export function isCounter({ cells }: Profile, within?: Profile): boolean {
+export function isCounter({ cells }: RowProfile, within?: RowProfile): boolean {
   const fitting = cells.map((first, node) => {
     const numbers = first.slice(0, MAX_COUNTED).map(toNumber)
     const keys = within?.cells[node] ?? []
@@ -159,7 +159,7 @@ export function isCounter({ cells }: Profile, within?: Profile): boolean {
   return fitting.every(Boolean)
 }
 
-export function isConstantWithin({ cells }: Profile, group: Profile): boolean {
+export function isConstantWithin({ cells }: RowProfile, group: RowProfile): boolean {
   return cells.every((first, node) => {
     const known = new Map<string | undefined, string>()
     return first.every((text, row) => {

@@ -2,12 +2,13 @@
 import { matchColumns } from '#data-readers/table/match-columns.ts'
 import { isNumber } from '#data-readers/table/parse-cell.ts'
 import { sum } from '#util/sum.ts'
-import { formatList } from '#util/text/shorten.ts'
 import { suggestNames } from '#util/text/close-matches.ts'
-import type { CampaignFields, Commented, DatasetFields, ModelFields, Task } from '../proposal.ts'
+import { formatList } from '#util/text/shorten.ts'
+import { type DatasetFields, type Decision, type ModelFields, set } from '../decisions.ts'
+import type { Task } from '../proposal.ts'
 import { Question } from '../question.ts'
 import type { Request } from '../settings.ts'
-import { listNames, MAX_CLASSES, type Profile, RARE_ROWS, toNumber } from './profile.ts'
+import { countDistinct, listNames, MAX_CLASSES, type Profile, RARE_ROWS, toNumber } from './profile.ts'
 
 export type TargetFlags = { readonly [Flag in keyof Request]?: Request[Flag] | undefined }
 
@@ -18,10 +19,10 @@ export interface Target {
   readonly classes?: readonly string[]
   readonly output: NonNullable<ModelFields['outputs']>[number]
   readonly reason: string
+  /** Set if the source does not show how often each class occurs. The second one is then taken to be rare. */
+  readonly isUncounted?: boolean
 }
 
-/** The name of a made-up label. No file has such a column. */
-export const NO_COLUMN = '\0'
 /** An integer label with more values is a quantity. */
 const MAX_NUMBERED_CLASSES = 20
 /** Classes are weighted if the largest has this many times the rows of the smallest. */
@@ -34,6 +35,9 @@ const SPLITS = {
   Stratified: 'The rows are not sorted by time, so the same share of each class is held out at random.',
   Random: 'The rows are not sorted by time, so they are held out at random.',
 }
+
+export const getLearnedLabel = ({ task, label }: Target): Profile | undefined =>
+  task === 'anomalies' ? undefined : label
 
 export function findColumn<Column extends { readonly name: string }>(
   flag: string,
@@ -69,17 +73,19 @@ export function chooseTarget(columns: readonly Profile[], flags: TargetFlags, sc
   return (task ?? guessTask(label, scores)) === 'classification' ? toClasses(label) : toNumbers(label)
 }
 
-function checkLabel({ name, kind, values, size }: Profile): void {
+function checkLabel(label: Profile): void {
+  const { name, kind, values, size } = label
   const fail = (problem: string): Error => new Error(`--label ${name}: ${problem}`)
   if (kind === 'absent') throw fail('some of the data lacks this column; every node and the test set need it')
   if (size !== undefined)
     throw fail(`it has ${size} values per row, not one; docs/guides/recipes.md has manifests for arrays`)
-  if (values.size < 2)
+  if (countDistinct(label) < 2)
     throw fail(`the column has ${values.size === 0 ? 'no' : 'only one'} value, so there is nothing to learn`)
 }
 
-function guessTask({ name, values, isNumeric, isInteger }: Profile, scores: number): Task {
-  if (!isNumeric || values.size === 2) return 'classification'
+function guessTask(label: Profile, scores: number): Task {
+  const { name, values, isNumeric, isInteger } = label
+  if (!isNumeric || countDistinct(label) === 2) return 'classification'
   if (!Number.isNaN(scores)) return scores > 1 ? 'classification' : 'regression'
   if (isInteger && CLASS_NAME.test(name)) return 'classification'
   if (!isInteger || values.size > MAX_NUMBERED_CLASSES) return 'regression'
@@ -95,15 +101,19 @@ function guessTask({ name, values, isNumeric, isInteger }: Profile, scores: numb
 
 function toClasses(label: Profile): Target {
   const { name, values, isNumeric } = label
-  if (values.size > Math.min(MAX_CLASSES, Math.max(2, sum(values.values()) / 2))) {
+  if (countDistinct(label) > Math.min(MAX_CLASSES, Math.max(2, sum(values.values()) / 2))) {
     const remedy = isNumeric
       ? 'pass --task regression'
       : 'name another column, or store numbers without units'
     throw new Error(`--label ${name}: the column has too many different values to be classes; ${remedy}`)
   }
   const classes = [...values.keys()]
+  return { ...describeClasses(name, classes), label }
+}
+
+export function describeClasses(column: string, classes: string[]): Target {
   const reason = `The label has ${classes.length} values, which are taken as classes. The model scores them in this order.`
-  return { task: 'classification', label, classes, output: { column: name, classes }, reason }
+  return { task: 'classification', classes, output: { column, classes }, reason }
 }
 
 export function toNumbers(label: Profile): Target {
@@ -126,44 +136,34 @@ interface Sides {
 }
 
 /** Chooses the loss, the class weights, the split and the metrics. */
-export function proposeScoring(
-  { label, classes }: Target,
-  order: Sides,
-  isSeries: boolean,
-): Commented<CampaignFields> {
+export function proposeScoring(target: Target, order: Sides, isSeries: boolean): Decision[] {
+  const { classes } = target
   const split = chooseSplit(order, isSeries, classes !== undefined)
-  if (!label || !classes)
-    return {
-      fields: { training: { loss: { type: 'MeanSquaredError' } }, evaluation: { split } },
-      comments: { 'training.loss': 'The model predicts numbers.', 'evaluation.split': SPLITS[split] },
-    }
-  // A handful of rows is no reason to weight the classes, and no reason not to.
-  const counts = [...label.values.values()].filter((count) => count >= 2 * RARE_ROWS)
-  const ratio = Math.max(...counts) / Math.min(...counts)
-  const isImbalanced = ratio >= IMBALANCE
+  const held = set('campaign.evaluation.split', split, SPLITS[split])
+  if (!classes)
+    return [set('campaign.training.loss', { type: 'MeanSquaredError' }, 'The model predicts numbers.'), held]
+  const imbalance = describeImbalance(target)
   // The first metric decides the verdict.
   const shares = ['accuracy', 'balancedAccuracy'] as const
   const ranking = classes.length === 2 ? (['auc'] as const) : []
-  return {
-    fields: {
-      training: {
-        loss: { type: 'SoftmaxCrossEntropy' },
-        ...(isImbalanced && { classWeights: 'SquareRoot' }),
-      },
-      evaluation: {
-        split,
-        metrics: [...(isImbalanced ? shares.toReversed() : shares), 'macroF1', ...ranking],
-      },
-    },
-    comments: {
-      'training.loss': 'The model predicts a class.',
-      ...(isImbalanced && {
-        'training.classWeights': `One class is ${Math.round(ratio)} times as frequent as another.`,
-      }),
-      'evaluation.split': SPLITS[split],
-      'evaluation.metrics': 'Accuracy alone hides a rare class that the model misses.',
-    },
-  }
+  return [
+    set('campaign.training.loss', { type: 'SoftmaxCrossEntropy' }, 'The model predicts a class.'),
+    ...(imbalance ? [set('campaign.training.classWeights', 'SquareRoot', imbalance)] : []),
+    held,
+    set(
+      'campaign.evaluation.metrics',
+      [...(imbalance ? shares.toReversed() : shares), 'macroF1', ...ranking],
+      'Accuracy alone hides a rare class that the model misses.',
+    ),
+  ]
+}
+
+function describeImbalance({ label, isUncounted }: Target): string | undefined {
+  if (isUncounted) return 'The second class is assumed to be rare.'
+  // A handful of rows is no reason to weight the classes, and no reason not to.
+  const counts = [...(label?.values.values() ?? [])].filter((count) => count >= 2 * RARE_ROWS)
+  const ratio = Math.max(...counts) / Math.min(...counts)
+  return ratio >= IMBALANCE ? `One class is ${Math.round(ratio)} times as frequent as another.` : undefined
 }
 
 function chooseSplit(

@@ -4,23 +4,23 @@ import { isNamedLikeSubject } from '#data-readers/cells/names.ts'
 import { quote } from '#data-readers/table/diagnosis.ts'
 import { toLooseName } from '#data-readers/table/match-columns.ts'
 import { toId } from '#data-readers/windows/group-spelling.ts'
+import { sumBy } from '#util/sum.ts'
 import { formatList } from '#util/text/shorten.ts'
-import type { Request, Settings } from '../settings.ts'
-import { findSource } from '../sources.ts'
+import { type Clock, findClock } from '../columns/order.ts'
+import { listNames, listNotations, profileColumns, type RowProfile } from '../columns/profile.ts'
+import { findColumn } from '../columns/target.ts'
 import { filterRows } from '../files/filter-rows.ts'
 import { getTableExtension, type Location } from '../files/locate.ts'
-import { type Clock, findClock } from '../columns/order.ts'
-import { listNames, listNotations, type Profile, profileColumns } from '../columns/profile.ts'
 import { readTables } from '../files/read.ts'
-import { findColumn } from '../columns/target.ts'
-import { sumBy } from '#util/sum.ts'
+import type { Request, Settings } from '../settings.ts'
+import { findSource } from '../sources.ts'
 
 export interface EventLog {
   readonly path: string
   readonly withinSeconds: number
   readonly location: Location
   readonly settings: Settings
-  readonly columns: readonly Profile[]
+  readonly columns: readonly RowProfile[]
   readonly clock: Clock
   /** The other columns with times. */
   readonly otherTimes: readonly string[]
@@ -76,20 +76,20 @@ export async function readEventLog(name: string, request: Request): Promise<Even
   }
 }
 
-export type MachineColumn = Pick<Profile, 'name' | 'values' | 'isNumeric'>
+export type MachineColumn = Pick<RowProfile, 'name' | 'values' | 'isNumeric'>
 
 /** Small numbers occur in any two columns, so a numeric one must be named like a machine. */
 export const mayNameMachines = ({ name, isNumeric }: MachineColumn): boolean =>
   !isNumeric || isNamedLikeSubject(name) || MACHINE.test(name)
 
-export const listIds = ({ values }: Pick<Profile, 'values'>): Set<string> =>
+export const listIds = ({ values }: Pick<RowProfile, 'values'>): Set<string> =>
   new Set([...values.keys()].map((text) => toId([text])))
 
-export const countEvents = ({ values }: Pick<Profile, 'values'>, ids?: ReadonlySet<string>): number =>
+export const countEvents = ({ values }: Pick<RowProfile, 'values'>, ids?: ReadonlySet<string>): number =>
   sumBy(values, ([text, count]) => (ids?.has(toId([text])) === false ? 0 : count))
 
 /** Names count more than values, because a status and a priority may have the same letters. */
-function scorePair(readings: MachineColumn, log: Profile): number {
+function scorePair(readings: MachineColumn, log: RowProfile): number {
   const share = countEvents(log, listIds(readings)) / countEvents(log)
   const hints = [
     MACHINE.test(readings.name),
@@ -103,7 +103,7 @@ function scorePair(readings: MachineColumn, log: Profile): number {
 export function matchMachines(
   { path, columns, clock, settings }: EventLog,
   candidates: readonly MachineColumn[],
-): { readings: MachineColumn; log: Profile } {
+): { readings: MachineColumn; log: RowProfile } {
   const [named, second] = settings.groupBy ?? []
   if (second !== undefined) throw new Error('--set events.groupBy: init matches machines by one column')
   const ofLog =

@@ -1,8 +1,9 @@
-// Gives a proposal with a made-up label the label from the log of `--events`.
+// Proposes the label and the data set for the log of `--events`.
 import { basename, join, resolve } from 'node:path'
 import { quote } from '#data-readers/table/diagnosis.ts'
 import { formatList } from '#util/text/shorten.ts'
-import type { DatasetFields, Proposal } from '../proposal.ts'
+import type { Target } from '../columns/target.ts'
+import { type DatasetFields, type Decision, note, type Remark, setFields, warn } from '../decisions.ts'
 import type { Entry } from '../write-folder.ts'
 import type { EventLog } from './log.ts'
 
@@ -20,10 +21,18 @@ export interface Readings {
   readonly timeZone: string | undefined
 }
 
-export function withEvents(proposal: Proposal, name: string, log: EventLog, readings: Readings): Proposal {
-  const { location, settings, clock, withinSeconds, otherTimes } = log
+const nameDataset = (name: string): string => (name === LOG_NAME ? `${LOG_NAME}-log` : LOG_NAME)
+
+export function toEventTarget(name: string, { withinSeconds }: EventLog): Target {
+  const classes = [HEALTHY, FAILING]
+  const later = { dataset: nameDataset(name), withinSeconds, label: FAILING, otherwise: HEALTHY }
+  const reason = `A sample ${FAILING} if its machine has an event within this time.`
+  return { task: 'classification', classes, output: { classes, later }, reason, isUncounted: true }
+}
+
+export function proposeEvents(name: string, log: EventLog, readings: Readings): Decision[] {
+  const { location, settings, clock, otherTimes } = log
   const { timeZone, warnings } = chooseZone(log, readings)
-  const dataset = name === LOG_NAME ? `${LOG_NAME}-log` : LOG_NAME
   const fields = {
     ...location,
     ...settings,
@@ -37,52 +46,43 @@ export function withEvents(proposal: Proposal, name: string, log: EventLog, read
       'This column names the machine as the readings do. Every row counts as a failure, unless you add where.',
     log: 'With LastRow, no sample after the newest event counts as healthy. If the file is exported regularly, FileTime\nuses more samples. If orders are entered late, add lagSeconds.',
   }
-  const [{ holds } = {}] = proposal.model.fields.outputs ?? []
-  const later = { dataset, withinSeconds, label: FAILING, otherwise: HEALTHY }
-  return {
-    ...proposal,
-    events: { fields: { name: dataset, ...fields }, comments },
-    model: {
-      fields: { ...proposal.model.fields, outputs: [{ classes: [HEALTHY, FAILING], later, holds }] },
-      comments: {
-        ...proposal.model.comments,
-        outputs: `A sample ${FAILING} if its machine has an event within this time.`,
-      },
-    },
-    notes: [
-      ...proposal.notes,
-      `each row of ${basename(log.path)}${settings.where ? ' that where keeps' : ''} is a failure of the machine in ${quote(readings.machines)} at the time in ${quote(clock.time.column)}${otherTimes.length > 0 ? `, not ${formatList(otherTimes.map(quote), 5)}` : ''}${settings.where ? '' : '; choose rows with --set events.where.COLUMN=VALUE'}`,
-    ],
-    warnings: [...proposal.warnings, ...warnings, ...warnOfTimes(log)],
-  }
+  const evidence = `each row of ${basename(log.path)}${settings.where ? ' that where keeps' : ''} is a failure of the machine in ${quote(readings.machines)} at the time in ${quote(clock.time.column)}${otherTimes.length > 0 ? `, not ${formatList(otherTimes.map(quote), 5)}` : ''}`
+  return [
+    ...setFields('events', { name: nameDataset(name), ...fields }, comments),
+    note(
+      'events',
+      evidence,
+      settings.where ? {} : { flag: 'choose rows with --set events.where.COLUMN=VALUE' },
+    ),
+    ...warnings,
+    ...warnOfTimes(log),
+  ]
 }
 
 function chooseZone(
   { settings, clock, columns }: EventLog,
   readings: Readings,
-): { timeZone: string; warnings: string[] } {
+): { timeZone: string; warnings: Remark[] } {
   const known = settings.time?.timeZone ?? readings.timeZone
   const [first] = columns.find(({ name }) => name === clock.time.column)?.values.keys() ?? []
   if (known !== undefined || hasOffset(first)) return { timeZone: known ?? 'UTC', warnings: [] }
   const { timeZone } = new Intl.DateTimeFormat().resolvedOptions()
-  const warning = `the log's times have no offset, and are read in this machine's time zone ${timeZone}; if that is wrong, add --set events.time.timeZone=ZONE`
-  return { timeZone, warnings: [warning] }
+  const evidence = `the log's times have no offset, and are read in this machine's time zone ${timeZone}`
+  return {
+    timeZone,
+    warnings: [warn('events', evidence, { flag: 'if that is wrong, add --set events.time.timeZone=ZONE' })],
+  }
 }
 
-function warnOfTimes({ clock: { times, time, isAmbiguous } }: EventLog): string[] {
+function warnOfTimes({ clock: { times, time, isAmbiguous } }: EventLog): Remark[] {
   const isDates = times.flat().every((each) => Number.isNaN(each) || each % DAY_MS === 0)
-  return [
-    ...(isDates
-      ? [
-          'the log has only dates, so each event counts from midnight, and the readings of its day as after it',
-        ]
-      : []),
-    ...(isAmbiguous
-      ? [
-          `the log's dates may begin with the day or the month; check its time.format, which is ${time.format ?? time.pattern}`,
-        ]
-      : []),
-  ]
+  const dates = warn('events', 'the log has only dates', {
+    choice: 'each event counts from midnight, and the readings of its day as after it',
+  })
+  const order = warn('events', "the log's dates may begin with the day or the month", {
+    flag: `check its time.format, which is ${time.format ?? time.pattern}`,
+  })
+  return [...(isDates ? [dates] : []), ...(isAmbiguous ? [order] : [])]
 }
 
 /** `dirs` are relative to the campaign folder. A link shows a run the rows that are added later. */

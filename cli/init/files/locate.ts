@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { TABLE_EXTENSIONS } from '#crds/device-profile/dataset.ts'
 import { listFiles } from '#data-readers/files/list-files.ts'
 import { formatList } from '#util/text/shorten.ts'
-import type { DatasetFields } from '../proposal.ts'
+import type { DatasetFields } from '../decisions.ts'
 import { EXTENSION, type Source, withPath } from '../sources.ts'
 
 export interface Location extends Pick<DatasetFields, 'csv' | 'rename'> {

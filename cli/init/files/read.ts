@@ -2,17 +2,17 @@
 import { readColumnTable } from '#data-readers/cells/read-cells.ts'
 import type { ColumnTable } from '#data-readers/cells/table.ts'
 import { withoutUnits } from '#data-readers/cells/units.ts'
+import type { Tables } from '../columns/source.ts'
 import type { Settings } from '../settings.ts'
 import type { Source } from '../sources.ts'
-import { type Location, locateTables } from './locate.ts'
-import type { Tables } from '../columns/propose.ts'
+import { locateTables, type Location } from './locate.ts'
 import { findTwoRowHeader } from './two-row-header.ts'
 
 /** For all nodes together. The first cells show order and groups, and the counted ones show the categories. */
 const BUDGET = { kept: 1_000_000, counted: 10_000_000 }
 export const MAX_SPLIT_CELLS = 10_000_000
 /** The settings that find the cells in a file. */
-export const FILE_FIELDS = ['files', 'csv', 'sheet', 'sqlite', 'rename']
+export const FILE_FIELDS = ['files', 'csv', 'sheet', 'sqlite', 'rename'] as const
 
 interface Reading {
   readonly sources: ReadonlyMap<string, Source>
@@ -25,10 +25,10 @@ interface Reading {
 export async function readTables(
   name: string,
   { sources, test, label, settings = {}, isSplit = false }: Reading,
-): Promise<Tables> {
+): Promise<Tables & { readonly location: Location }> {
   const all = [...sources.values()]
   const given = Object.entries(settings).filter(
-    ([field]) => field === 'hostPath' || FILE_FIELDS.includes(field),
+    ([field]) => field === 'hostPath' || FILE_FIELDS.some((each) => each === field),
   )
   const located: Location = {
     ...(await locateTables(name, all, label, 'sqlite' in settings)),

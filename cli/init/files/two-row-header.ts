@@ -1,11 +1,11 @@
 // Names the columns of a header with two rows, whose upper names span several columns. Nodes read only one header line.
 import { join } from 'node:path'
+import { listColumns, readLines, type ReadOptions } from '#data-readers/cells/read-cells.ts'
 import { listFiles } from '#data-readers/files/list-files.ts'
 import { toLooseName } from '#data-readers/table/match-columns.ts'
 import { isNumber } from '#data-readers/table/parse-cell.ts'
-import type { DatasetFields } from '../proposal.ts'
+import type { DatasetFields } from '../decisions.ts'
 import type { Source } from '../sources.ts'
-import { listColumns, type ReadOptions, readLines } from '#data-readers/cells/read-cells.ts'
 
 type Csv = NonNullable<DatasetFields['csv']>
 type Row = readonly string[]

@@ -1,5 +1,6 @@
 // Writes an example of an actuator. It stays a comment, because only the user knows which commands are safe.
-import type { Commented, Proposal, SensorFields } from '../proposal.ts'
+import { type SensorFields, set, type Setting } from '../decisions.ts'
+import type { Draft } from '../proposal.ts'
 
 const MIN_TIMEOUT_SECONDS = 30
 const MAX_TIMEOUT_SECONDS = 86_400
@@ -14,10 +15,10 @@ interface Context {
 }
 
 export function proposeActuator(
-  { model, task }: Proposal,
+  { model, task }: Draft,
   { name, sensor: { mqtt, opcua }, rowSeconds, byFrequency }: Context,
-): Commented<object> {
-  const [output] = model.fields.outputs ?? []
+): Setting {
+  const [output] = model.outputs ?? []
   const classes = task === 'anomalies' ? ['normal', 'anomaly'] : (byFrequency ?? output?.classes)
   const [on, off] = opcua ? ['true', 'false'] : ['on', 'off']
   const afterSeconds = Math.min(
@@ -40,8 +41,9 @@ export function proposeActuator(
   const checks = classes
     ? `It sends ${on} for the class ${JSON.stringify(classes.at(-1))}${byFrequency ? ', which was the rarest' : ''}. Check that, the target and all payloads.`
     : 'Check the target, the range and the fail-safe payload.'
-  return {
-    fields: { actuators: [actuator] },
-    comments: { '': `To command the machines, uncomment this example.\n${checks}` },
-  }
+  return set(
+    'example',
+    { actuators: [actuator] },
+    `To command the machines, uncomment this example.\n${checks}`,
+  )
 }

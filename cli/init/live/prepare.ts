@@ -1,29 +1,30 @@
 // Listens to a broker or an OPC UA server, and proposes a sensor with the manifests that train on its readings.
 import { join } from 'node:path'
-import type { ColumnTable } from '#data-readers/cells/table.ts'
+import { toId } from '#data-readers/windows/group-spelling.ts'
 import { SECRET_KEYS, toSecret } from '#edge-agent/collector/sources/secret.ts'
 import { formatCommand } from '#local/folder/trainers.ts'
 import { getErrorMessage } from '#util/errors.ts'
-import { countEvents, type EventLog, listIds, matchMachines, readEventLog } from '../events/log.ts'
-import { linkLog, withEvents } from '../events/propose.ts'
-import { warnOfUnknown } from '../events/report.ts'
-import { DEFAULT_LISTEN_SECONDS } from '../flags.ts'
-import { extendCampaign, type Proposal } from '../proposal.ts'
-import { Question } from '../question.ts'
-import type { Request } from '../settings.ts'
 import { readSignature } from '../columns/match-model.ts'
 import { getQuantile } from '../columns/order.ts'
-import type { Prepare } from '../tables/prepare.ts'
-import { formatCells, type Profile, profileColumns } from '../columns/profile.ts'
-import { proposeForColumns } from '../tables/propose.ts'
-import { findColumn } from '../columns/target.ts'
+import { formatCells, type Profile } from '../columns/profile.ts'
+import { proposeForColumns } from '../columns/propose.ts'
+import { profileTables, type RowSource } from '../columns/source.ts'
+import { describeClasses, findColumn } from '../columns/target.ts'
+import { type Decision, explain, type FieldPath, note, type Remark, set, warn } from '../decisions.ts'
+import { countEvents, type EventLog, listIds, matchMachines, readEventLog } from '../events/log.ts'
+import { linkLog, proposeEvents, toEventTarget } from '../events/propose.ts'
+import { warnOfUnknown } from '../events/report.ts'
+import { DEFAULT_LISTEN_SECONDS } from '../flags.ts'
+import type { Prepare } from '../prepared.ts'
+import { type Draft, extend, type Proposal } from '../proposal.ts'
+import { Question } from '../question.ts'
+import type { Request } from '../settings.ts'
 import type { Entry } from '../write-folder.ts'
 import { proposeActuator } from './actuator.ts'
 import { type Endpoint, parseEndpoint } from './address.ts'
-import { formatSensor, type ProposedSensor } from './sensor.ts'
 import type { InitContext, Listening } from './progress.ts'
+import { formatSensor, type ProposedSensor } from './sensor.ts'
 import { DEVICE, encodeWords, TIME, toTables } from './table.ts'
-import { toId } from '#data-readers/windows/group-spelling.ts'
 
 /** The training settings suit this many samples on each node. */
 const SAMPLES = 1000
@@ -33,8 +34,7 @@ const MAX_START_DEADLINE_SECONDS = 2_592_000
 interface Live {
   readonly endpoint: Endpoint
   readonly observed: ProposedSensor
-  readonly nodes: ReadonlyMap<string, ColumnTable>
-  readonly columns: readonly Profile[]
+  readonly source: RowSource
   readonly log: EventLog | undefined
 }
 
@@ -56,11 +56,19 @@ export async function listen(name: string, request: Request, context: InitContex
         observed,
       ),
     )
-  const nodes = toTables(observed)
-  const live = { endpoint, observed, nodes, log, columns: profileColumns([...nodes.values()]) }
+  const source = profileTables({ nodes: toTables(observed), location: {} })
+  const live = { endpoint, observed, source, log }
   return async (_name, answered, model) =>
     await Promise.resolve({
-      proposal: withSensor(name, proposeModel(name, live, answered, model), live, answered),
+      proposal: extend(
+        {
+          ...proposeModel(name, live, answered, model),
+          rows: new Map([...source.nodes.keys()].map((node) => [node, SAMPLES])),
+        },
+        () => proposeLog(name, live, answered),
+        (draft) => proposeCollection(name, draft, live, answered),
+        (draft) => proposeExample(name, draft, live),
+      ),
       entries: listEntries(name, live),
       listSteps: (folder) => listSteps(folder, name, endpoint),
     })
@@ -100,7 +108,7 @@ async function proposeSensor(
 }
 
 /** The user may name a field by its path. */
-function findProperty({ observed, columns }: Live, flag: string, text: string): Profile {
+function findProperty({ observed, source: { columns } }: Live, flag: string, text: string): Profile {
   const { name = text } = observed.fields.find(({ property }) => property.field === text)?.property ?? {}
   return findColumn(
     flag,
@@ -121,31 +129,41 @@ function proposeModel(
   { group: _group, ...request }: Request,
   model: Uint8Array | undefined,
 ): Proposal {
-  const { nodes, observed, log } = live
+  const { source, observed, log } = live
   const label = findLabel(live, request)
+  const flag = label && isFlag(label, request) ? label : undefined
+  const ignore = request.ignore?.map((text) => findProperty(live, '--ignore', text).name) ?? []
+  if (label && ignore.includes(label.name))
+    throw new Error(`--ignore names the label ${label.name}; remove it there`)
   const { calendar } = request.given.settings
-  const flags = {
-    ...request,
-    ...(label && { label: label.name }),
-    ignore: request.ignore?.map((text) => findProperty(live, '--ignore', text).name) ?? [],
-    given: { ...request.given, settings: { calendar, time: { column: TIME }, groupBy: [DEVICE] } },
-    isLabelMadeUp: label ? isFlag(label, request) : log !== undefined,
-  }
+  const given = { ...request.given, settings: { calendar, time: { column: TIME }, groupBy: [DEVICE] } }
+  const target = flag
+    ? { ...describeClasses(flag.name, ['0', '1']), isUncounted: true }
+    : log && toEventTarget(name, log)
+  const decisions = [
+    ...observed.notes.map((text) => note('', text)),
+    ...observed.warnings.map((text) => warn('', text)),
+    ...warnOfUnchanged(flag),
+  ]
   try {
-    const proposal = proposeForColumns(
-      { nodes, location: { hostPath: '' } },
-      flags,
+    return proposeForColumns(
+      { ...source, columns: source.columns.filter((column) => column !== flag), target, decisions },
+      { ...request, label: flag ? undefined : label?.name, ignore, given },
       model && readSignature(model),
     )
-    const unseen =
-      flags.isLabelMadeUp && label && label.values.size < 2
-        ? [`${label.name} did not change while init listened, so its classes 0 and 1 are a guess`]
-        : []
-    return withLog(name, { ...proposal, warnings: [...unseen, ...proposal.warnings] }, live, request)
   } catch (error) {
     if (error instanceof Question) throw error
     throw new Error(withHints(getErrorMessage(error), observed), { cause: error })
   }
+}
+
+function warnOfUnchanged(flag: Profile | undefined): Remark[] {
+  if (!flag || flag.values.size > 1) return []
+  return [
+    warn(flag.name, `${flag.name} did not change while init listened`, {
+      choice: 'its classes 0 and 1 are a guess',
+    }),
+  ]
 }
 
 function withHints(problem: string, { notes, warnings }: ProposedSensor): string {
@@ -165,85 +183,85 @@ function findLabel(live: Live, { label, draft }: Request): Profile | undefined {
   )
 }
 
-function withLog(
-  name: string,
-  proposal: Proposal,
-  { log, observed, columns }: Live,
-  { given }: Request,
-): Proposal {
-  if (!log) return proposal
+function proposeLog(name: string, { log, observed, source }: Live, { given }: Request): Decision[] {
+  if (!log) return []
   const machines = matchMachines(
     log,
-    columns.filter((column) => observed.hasDevices && column.name === DEVICE),
+    source.columns.filter((column) => observed.hasDevices && column.name === DEVICE),
   )
   const ids = listIds(machines.readings)
-  const note = `${countEvents(machines.log, ids)} of the log's ${countEvents(machines.log)} events are of machines that init heard. None has readings yet: only events after collecting begins give labels, so keep the file up to date`
-  const labeled = withEvents(proposal, name, log, {
-    machines: machines.log.name,
-    timeZone: given.settings.time?.timeZone,
-  })
-  const unknown = warnOfUnknown([...machines.log.values.keys()].filter((text) => !ids.has(toId([text]))))
-  return { ...labeled, notes: [...labeled.notes, note], warnings: [...labeled.warnings, ...unknown] }
+  const evidence = `${countEvents(machines.log, ids)} of the log's ${countEvents(machines.log)} events are of machines that init heard. None has readings yet: only events after collecting begins give labels`
+  return [
+    ...proposeEvents(name, log, { machines: machines.log.name, timeZone: given.settings.time?.timeZone }),
+    note('events', evidence, { choice: 'keep the file up to date' }),
+    ...warnOfUnknown([...machines.log.values.keys()].filter((text) => !ids.has(toId([text])))),
+  ]
 }
 
-function withSensor(name: string, proposal: Proposal, live: Live, { given, ignore = [] }: Request): Proposal {
-  const { observed, endpoint, log, columns } = live
+function proposeCollection(
+  name: string,
+  draft: Draft,
+  live: Live,
+  { given, ignore = [] }: Request,
+): Decision[] {
+  const { observed, endpoint, log } = live
   const ignored = new Set(ignore.map((text) => findProperty(live, '--ignore', text).name))
-  const { model, properties } = encodeWords(
-    proposal.model,
+  const { decisions, properties } = encodeWords(
+    draft.model,
     observed.fields.map(({ property }) => property).filter((each) => !ignored.has(each.name)),
   )
   const { mqtt, opcua, stepSeconds, ...others } = observed.sensor.fields
   const secretRef = endpoint.secret.size > 0 ? { name } : undefined
   const connection = { mqtt: mqtt && { ...mqtt, secretRef }, opcua: opcua && { ...opcua, secretRef } }
-  const sensor = {
-    name,
-    ...connection,
-    ...others,
-    stepSeconds,
-    properties,
-    retentionSeconds: log && YEAR_SECONDS,
-  }
-  const comments = {
-    ...observed.sensor.comments,
-    properties:
-      'The fields that init heard. A word that values does not list is dropped, and counted as invalidValue.',
-    ...(log && { retentionSeconds: 'Failures are rare, so the readings are kept for a year.' }),
-  }
-  const { calendar } = proposal.dataset.fields
+  const { calendar } = draft.dataset
   const timeZone = given.settings.time?.timeZone
-  const [output] = model.fields.outputs ?? []
-  const counts = output?.below && columns.find((column) => column.name === output.column)?.values
-  const byFrequency = counts && [...counts].sort(([, one], [, other]) => other - one).map(([text]) => text)
-  const rowSeconds =
-    stepSeconds ??
-    (getQuantile(observed.fields.map(({ intervalMs }) => intervalMs).filter(Number.isFinite)) / 1000 || 0)
-  const dataset = {
-    fields: { sensor: name, calendar: calendar && { ...(timeZone && { timeZone }), ...calendar } },
-    comments: {
-      sensor: 'On a cluster, apply the FederatedRound only when the nodes have collected enough readings.',
-    },
-  }
-  const waiting = {
-    fields: { startDeadlineSeconds: MAX_START_DEADLINE_SECONDS },
-    comments: { startDeadlineSeconds: 'A local run waits this long for enough samples.' },
-  }
-  return extendCampaign(
-    {
-      ...proposal,
-      rows: new Map([...live.nodes.keys()].map((node) => [node, SAMPLES])),
-      model,
-      dataset,
-      sensor: { fields: sensor, comments },
-      example: proposeActuator({ ...proposal, model }, { name, sensor, rowSeconds, byFrequency }),
-      notes: [...observed.notes, ...proposal.notes],
-      warnings: [...observed.warnings, ...proposal.warnings],
-    },
-    waiting,
-  )
+  return [
+    ...decisions,
+    set('sensor', { name, ...connection, ...others, stepSeconds, properties }),
+    ...Object.entries(observed.sensor.comments).map(([path, text]) =>
+      explain(`sensor.${path}` as FieldPath, text),
+    ),
+    explain(
+      'sensor.properties',
+      'The fields that init heard. A word that values does not list is dropped, and counted as invalidValue.',
+    ),
+    ...(log
+      ? [
+          set(
+            'sensor.retentionSeconds',
+            YEAR_SECONDS,
+            'Failures are rare, so the readings are kept for a year.',
+          ),
+        ]
+      : []),
+    // The collector's database has its own time and groups.
+    set('dataset', { sensor: name, calendar: calendar && { ...(timeZone && { timeZone }), ...calendar } }),
+    explain(
+      'dataset.sensor',
+      'On a cluster, apply the FederatedRound only when the nodes have collected enough readings.',
+    ),
+    set(
+      'campaign.startDeadlineSeconds',
+      MAX_START_DEADLINE_SECONDS,
+      'A local run waits this long for enough samples.',
+    ),
+  ]
 }
 
-function listEntries(name: string, { nodes, log, endpoint }: Live): Entry[] {
+function proposeExample(name: string, draft: Draft, { observed, source }: Live): Decision[] {
+  const {
+    sensor,
+    model: { outputs: [output] = [] },
+  } = draft
+  const counts = output?.below && source.columns.find((column) => column.name === output.column)?.values
+  const byFrequency = counts && [...counts].sort(([, one], [, other]) => other - one).map(([text]) => text)
+  const rowSeconds =
+    sensor?.stepSeconds ??
+    (getQuantile(observed.fields.map(({ intervalMs }) => intervalMs).filter(Number.isFinite)) / 1000 || 0)
+  return sensor ? [proposeActuator(draft, { name, sensor, rowSeconds, byFrequency })] : []
+}
+
+function listEntries(name: string, { source: { nodes }, log, endpoint }: Live): Entry[] {
   const dirs = [...nodes.keys()].map((node) => join('data', node))
   const secrets = [...endpoint.secret].map(([key, content]) => ({
     path: join('secrets', name, key),

@@ -1,13 +1,14 @@
 // The sensor that init proposes for a broker or server, and how fields become its properties.
-import { type Property, CollectionConfiguration, type Sensor } from '#edge-agent/collector/configuration.ts'
+import { isMissing } from '#data-readers/table/missing.ts'
+import { CollectionConfiguration, type Property, type Sensor } from '#edge-agent/collector/configuration.ts'
 import { toPropertyValue } from '#edge-agent/collector/payloads/fields.ts'
 import type { Row } from '#edge-agent/collector/row.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import { tryCall } from '#util/attempt.ts'
 import { padColumns } from '#util/text/columns.ts'
 import { formatList, truncate } from '#util/text/shorten.ts'
-import type { Commented, SensorFields } from '../proposal.ts'
-import { isMissing } from '#data-readers/table/missing.ts'
+import type { Commented } from '../commented.ts'
+import type { SensorFields } from '../decisions.ts'
 
 export type PropertyFields = NonNullable<SensorFields['properties']>[number]
 

@@ -2,8 +2,8 @@
 import { type ColumnTable, toCells } from '#data-readers/cells/table.ts'
 import { normalizeClass } from '#data-readers/table/classes.ts'
 import type { Row } from '#edge-agent/collector/row.ts'
-import type { Proposal } from '../proposal.ts'
-import type { ProposedSensor, PropertyFields } from './sensor.ts'
+import { type Decision, type ModelFields, set } from '../decisions.ts'
+import type { PropertyFields, ProposedSensor } from './sensor.ts'
 
 export const TIME = 'time'
 export const DEVICE = 'device'
@@ -34,28 +34,29 @@ export function toTables({ rows, fields }: ProposedSensor): Map<string, ColumnTa
   return new Map([...rows].map(([node, all]) => [node, toTable(all)]))
 }
 
-/** Returns the model for numbers in place of words, and the properties that map the words. Unused words are not stored. */
+/** Lets the model take numbers in place of words, and returns the properties that map the words. Unused words are not stored. */
 export function encodeWords(
-  { fields, comments }: Proposal['model'],
+  { inputs = [], outputs = [] }: ModelFields,
   all: readonly PropertyFields[],
-): { model: Proposal['model']; properties: PropertyFields[] } {
+): { decisions: Decision[]; properties: PropertyFields[] } {
   const hasWords = new Set(all.flatMap(({ name, values }) => (values ? name : [])))
   /** By property: the words that 0, 1, 2… stand for. */
   const codes = new Map<string, readonly string[]>()
-  const inputs = fields.inputs?.map((input) => {
-    const columns = input.columns?.map((column) => {
-      if (!hasWords.has(column.name) || !column.categories) return column
-      codes.set(column.name, column.categories)
-      return { ...column, categories: column.categories.map((_, index) => String(index)) }
-    })
-    return { ...input, ...(columns && { columns }) }
-  })
-  const outputs = fields.outputs?.map((output) => {
-    const { column = '', classes } = output
-    if (!hasWords.has(column) || !classes) return output
+  const ofInputs = inputs.flatMap(({ columns = [] }, at) =>
+    columns.flatMap(({ name, categories }, place) => {
+      if (!hasWords.has(name) || !categories) return []
+      codes.set(name, categories)
+      return set(`model.inputs.${at}.columns.${place}.categories`, [...categories.keys()].map(String))
+    }),
+  )
+  const ofOutputs = outputs.flatMap(({ column = '', classes }, at) => {
+    if (!hasWords.has(column) || !classes) return []
     // Only thresholds let classes have other names than the stored values, and class 0 has the highest values.
     codes.set(column, classes.toReversed())
-    return { ...output, below: classes.slice(1).map((_, index) => classes.length - index - 1.5) }
+    return set(
+      `model.outputs.${at}.below`,
+      classes.slice(1).map((_, index) => classes.length - index - 1.5),
+    )
   })
   const properties = all.flatMap((property) => {
     const words = codes.get(property.name)?.map(normalizeClass)
@@ -65,5 +66,5 @@ export function encodeWords(
       .filter(({ value }) => value >= 0)
     return values.length > 0 ? { ...property, values } : []
   })
-  return { model: { fields: { inputs, outputs }, comments }, properties }
+  return { decisions: [...ofInputs, ...ofOutputs], properties }
 }

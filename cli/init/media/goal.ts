@@ -1,23 +1,25 @@
 // Decides what a model of images or recordings learns: the label or labels, and the classes.
-import { Question } from '../question.ts'
+import { toCells } from '#data-readers/cells/table.ts'
 import {
   formatNames,
   listNames,
   MAX_CLASSES,
   type Profile,
   profileColumns,
+  type RowProfile,
   toNumber,
 } from '../columns/profile.ts'
-import { toCells } from '#data-readers/cells/table.ts'
 import { findColumn, type Target, type TargetFlags, toNumbers } from '../columns/target.ts'
+import { note, type Remark } from '../decisions.ts'
+import { Question } from '../question.ts'
 import { guessLabel } from './layouts/label-table.ts'
 import type { Layout } from './layouts/layout.ts'
 
 /** What is learned, and the columns of the label table that are left. */
 export interface Goal {
   readonly target: Target
-  readonly columns: readonly Profile[]
-  readonly notes: readonly string[]
+  readonly columns: readonly RowProfile[]
+  readonly notes: readonly Remark[]
   /** Set if each class has a column. */
   readonly labelColumns?: string[]
 }
@@ -66,7 +68,7 @@ export function chooseGoal(
       name: 'class',
       values,
       missing: new Map(),
-      cells: [],
+      measure: () => [],
       counts: [],
       isNumeric: false,
       isInteger: false,
@@ -78,7 +80,7 @@ export function chooseGoal(
   return { target: { task, output: { reconstruct: true }, reason }, columns: [], notes: [] }
 }
 
-function chooseColumn(all: readonly Profile[], flags: TargetFlags, scores: number): Goal {
+function chooseColumn(all: readonly RowProfile[], flags: TargetFlags, scores: number): Goal {
   const { labelColumns = [] } = flags.given?.settings ?? {}
   if (labelColumns.length > 1)
     return chooseSeveral(
@@ -102,7 +104,7 @@ function chooseColumn(all: readonly Profile[], flags: TargetFlags, scores: numbe
 }
 
 /** Each class has a column of 0 and 1. Any one of them would be a wrong label. */
-function chooseSeveral(all: readonly Profile[], marks: readonly Profile[], scores: number): Goal {
+function chooseSeveral(all: readonly RowProfile[], marks: readonly Profile[], scores: number): Goal {
   const names = formatNames(marks)
   if (scores !== marks.length && !Number.isNaN(scores))
     throw new Question(
@@ -118,12 +120,16 @@ function chooseSeveral(all: readonly Profile[], marks: readonly Profile[], score
     },
     columns: all.filter((column) => !marks.includes(column)),
     labelColumns: listNames(marks),
-    notes: [`each of ${names} is a label of its own, in this order; --label names a single one`],
+    notes: [
+      note('label', `each of ${names} is a label of its own, in this order`, {
+        flag: '--label names a single one',
+      }),
+    ],
   }
 }
 
 function chooseOne(
-  all: readonly Profile[],
+  all: readonly RowProfile[],
   guess: ReturnType<typeof guessLabel>,
   flags: TargetFlags,
   scores: number,
@@ -134,7 +140,12 @@ function chooseOne(
   const isSure = flags.label !== undefined || guess.isNamed || columns.length === 0
   const notes = isSure
     ? []
-    : [`check the label: ${formatNames([label])} is guessed, and --label names another column`]
+    : [
+        note(
+          label.name,
+          `check the label: ${formatNames([label])} is guessed, and --label names another column`,
+        ),
+      ]
   const isClass = flags.task ? flags.task === 'classification' : looksLikeClass(label, scores)
   const target = isClass || !label.isNumeric ? toClasses(label) : toNumbers(label)
   return { target: { ...target, output: { column: label.name, ...target.output } }, columns, notes }

@@ -1,17 +1,19 @@
 // Lists the user's images or recordings, and returns the proposal with the data files of its folder.
-import { join, resolve, dirname } from 'node:path'
-import { sumBy } from '#util/sum.ts'
-import { listExports } from '#data-readers/folders/labels/label-studio.ts'
-import type { InitFlags } from '../flags.ts'
-import { type Request, withSettings } from '../settings.ts'
-import { checkSplit, nameSources } from '../sources.ts'
-import { readSignature } from '../columns/match-model.ts'
-import type { Prepared } from '../tables/prepare.ts'
-import { formatCsv } from '../tables/split.ts'
+import { dirname, join, resolve } from 'node:path'
 import { selectRows } from '#data-readers/cells/table.ts'
+import { listExports } from '#data-readers/folders/labels/label-studio.ts'
+import { sumBy } from '#util/sum.ts'
+import { readSignature } from '../columns/match-model.ts'
+import { note } from '../decisions.ts'
+import type { InitFlags } from '../flags.ts'
+import type { Prepared } from '../prepared.ts'
+import { extend, toDraft } from '../proposal.ts'
+import { applySettings, type Request } from '../settings.ts'
+import { checkSplit, nameSources } from '../sources.ts'
+import { formatCsv } from '../tables/split.ts'
 import type { Entry } from '../write-folder.ts'
-import { toStem, isTable, type Layout } from './layouts/layout.ts'
-import { proposeForMedia, PARQUET_FILE } from './propose.ts'
+import { isTable, type Layout, toStem } from './layouts/layout.ts'
+import { PARQUET_FILE, proposeForMedia } from './propose.ts'
 import { findSets, guessMedium, isDirectory, listSet, type MediaSet } from './sets.ts'
 import { findTestSet, linkTestSet, listTestSet } from './test-set.ts'
 
@@ -40,9 +42,9 @@ export async function prepareMedia(
   if (flags.task !== 'anomalies') checkLayouts(test ? [...sets, test] : sets)
   const names = [...sources.keys()]
   const nodes = new Map(sets.map((set, at) => [names[at] ?? '', set]))
-  const proposal = withSettings(
+  const proposal = extend(
     proposeForMedia(name, { nodes, test, medium }, flags, readSignature(model)),
-    flags.given,
+    ({ dataset }) => applySettings(dataset, flags.given),
   )
   const link = (path: string, { dir }: MediaSet): Entry => ({
     path: isDirectory(dir) ? path : join(path, PARQUET_FILE),
@@ -56,14 +58,13 @@ export async function prepareMedia(
     throw new Error(
       '--nodes cannot split a label table that needs csv, sheet or rename; pass one directory per node, or --nodes 1',
     )
-  const { rows, entries } = split(first, flags.nodes ?? 1, proposal.dataset.fields.groupBy)
+  const { rows, entries } = split(first, flags.nodes ?? 1, toDraft(proposal).dataset.groupBy)
   const others = first.files.count - first.media.length
   const notes = [
-    ...proposal.notes,
     ...(others > 0 ? [`files without the extension of an image or a recording are left out: ${others}`] : []),
     'the nodes have hard links to the files, or copies on another file system',
-  ]
-  return { proposal: { ...proposal, rows, notes }, entries: [...entries, ...tests] }
+  ].map((text) => note('files', text))
+  return { proposal: extend({ ...proposal, rows }, () => notes), entries: [...entries, ...tests] }
 }
 
 /** A single directory may hold one directory per node, and the test set. */

@@ -1,16 +1,9 @@
 // Proposes manifests for images or recordings. It does no I/O.
-import { NO_GROUP } from '#data-readers/cells/names.ts'
-import { product } from '#util/sum.ts'
-import type { MediaSettings } from '#training/data/media.ts'
 import { join } from 'node:path'
+import { NO_GROUP } from '#data-readers/cells/names.ts'
+import type { MediaSettings } from '#training/data/media.ts'
+import { product } from '#util/sum.ts'
 import { formatList } from '#util/text/shorten.ts'
-import {
-  type Commented,
-  type DatasetFields,
-  extendCampaign,
-  type ModelFields,
-  type Proposal,
-} from '../proposal.ts'
 import type { Grouping } from '../columns/grouping.ts'
 import { chooseGroup } from '../columns/groups.ts'
 import { describeColumn } from '../columns/inputs.ts'
@@ -22,12 +15,22 @@ import {
   type Port,
   type Signature,
 } from '../columns/match-model.ts'
-import { formatNames, type Profile } from '../columns/profile.ts'
+import { formatNames, listNames, type Profile, type RowProfile } from '../columns/profile.ts'
 import { proposeScoring, type TargetFlags } from '../columns/target.ts'
+import {
+  type DatasetFields,
+  type Decision,
+  explain,
+  note,
+  type Remark,
+  set,
+  setFields,
+} from '../decisions.ts'
+import type { Proposal } from '../proposal.ts'
 import { chooseGoal, listDeclared } from './goal.ts'
+import { UNKNOWN } from './layouts/index.ts'
 import type { Layout } from './layouts/layout.ts'
 import { FILES, type MediaSet } from './sets.ts'
-import { UNKNOWN } from './layouts/index.ts'
 
 export interface Media {
   readonly nodes: ReadonlyMap<string, MediaSet>
@@ -35,10 +38,11 @@ export interface Media {
   readonly medium: MediaSettings
 }
 
-const SEVERAL_LABELS = {
-  fields: { training: { loss: { type: 'BinaryCrossEntropy' } } },
-  comments: { 'training.loss': 'The model returns one score for each label column.' },
-} as const
+const SEVERAL_LABELS = set(
+  'campaign.training.loss',
+  { type: 'BinaryCrossEntropy' },
+  'The model returns one score for each label column.',
+)
 
 /** For a model that takes any size. Most pretrained networks use it. */
 const SIDE = 224
@@ -58,65 +62,53 @@ export function proposeForMedia(name: string, data: Media, flags: TargetFlags, m
   const layout = chooseLayout(layouts, flags)
   const { labels } = layout
   const { target, notes, labelColumns, ...goal } = chooseGoal(layout, layouts, flags, countScores(model))
-  const { group, omitted, ...doubts } = findGroup(goal.columns, data, layout, flags)
+  const { group, omitted, warnings } = findGroup(goal.columns, data, layout, flags)
   const columns = goal.columns.filter(
     ({ name }) => name !== group?.name && !omitted.some((each) => each.name === name),
   )
-  const { fields, comments, guesses = [] } = describeInputs(data.medium, columns, model)
-  const used = new Set(fields.inputs?.flatMap((input) => input.columns?.map(({ name }) => name) ?? []))
-  const unused = goal.columns.filter(({ name }) => !used.has(name) && name !== group?.name)
+  const inputs = describeInputs(data.medium, columns, model)
+  const unused = goal.columns.filter(({ name }) => !inputs.used.includes(name) && name !== group?.name)
   const groupBy = group ? [group.name] : flags.given?.settings.groupBy
-  const hasMasks = labels.type === 'Masks'
-  const withOutput = {
-    fields: { ...fields, outputs: [target.output] },
-    comments: { ...comments, outputs: target.reason },
-  }
-  const proposal = {
+  const scoring = (): Decision[] => [
+    set('model.outputs', [target.output], target.reason),
+    ...proposeScoring(target, { fields: {}, holdsOutGroups: groupBy !== undefined }, false),
+    ...(labelColumns ? [SEVERAL_LABELS] : model ? fitOutput(model, target) : []),
+  ]
+  return {
     task: target.task,
     layout: layout.name,
-    rows: new Map([...data.nodes].map(([node, set]) => [node, set.layout.count ?? set.media.length])),
-    dataset: describeDataset(name, layout, { labelColumns, groupBy }),
-    model: hasMasks ? { fields: { ...fields, ...describeMasks(layouts) }, comments } : withOutput,
-    campaign: hasMasks
-      ? scoreMasks(model)
-      : proposeScoring(target, { fields: {}, holdsOutGroups: groupBy !== undefined }, false),
-    notes: [
+    rows: new Map([...data.nodes].map(([node, { layout, media }]) => [node, layout.count ?? media.length])),
+    decisions: [
+      ...describeDataset(name, layout, { labelColumns, groupBy }),
       ...notes,
-      ...guesses,
-      ...listLayoutNotes(data, flags),
-      ...(unused.length > 0 ? [`left out ${formatNames(unused)}: the model has no input for it`] : []),
+      ...inputs.decisions,
+      ...(labels.type === 'Masks' ? describeMasks(layouts, model) : scoring()),
+      ...listLayoutNotes(data, flags).map((text) => note('layout', text)),
+      ...(unused.length > 0
+        ? [note('columns', `left out ${formatNames(unused)}: the model has no input for it`)]
+        : []),
       ...describeClassOrder(layout.output?.classes ? [] : target.classes),
+      ...warnings,
     ],
-    ...doubts,
   }
-  if (labelColumns) return extendCampaign(proposal, SEVERAL_LABELS)
-  return model && !hasMasks ? fitOutput(proposal, model, target) : proposal
 }
 
 function describeDataset(
   name: string,
   { labels, files = FILES }: Layout,
   { labelColumns, groupBy }: DatasetFields,
-): Proposal['dataset'] {
+): Decision[] {
   const hostPath = join('/srv/tributary', name, files ? '' : PARQUET_FILE)
-  return {
-    fields: {
-      hostPath,
-      ...(files && { files }),
-      labels,
-      ...(labelColumns && { labelColumns }),
-      ...(groupBy && { groupBy }),
-    },
-    comments: {
-      labels: LAYOUTS[labels.type],
-      ...(groupBy && { groupBy: 'Several files share each value.' }),
-    },
-  }
+  return setFields(
+    'dataset',
+    { hostPath, ...(files && { files }), labels, labelColumns, groupBy },
+    { labels: LAYOUTS[labels.type], groupBy: 'Several files share each value.' },
+  )
 }
 
 /** The test set's table does not show how the nodes share their subjects. */
 function findGroup(
-  columns: readonly Profile[],
+  columns: readonly RowProfile[],
   { nodes }: Media,
   { labels }: Layout,
   flags: TargetFlags,
@@ -173,30 +165,31 @@ function listLayoutNotes({ nodes, test }: Media, { task }: TargetFlags): string[
   ]
 }
 
-function describeMasks(layouts: readonly Layout[]): ModelFields {
-  const output = layouts[0]?.output
-  const classes = listDeclared(layouts)
-  return output ? { outputs: [{ ...output, ...(classes.length > 0 && { classes }) }] } : {}
-}
-
 /** Only the user knows the order of a trained model's outputs. The note appears where the usual orders disagree. */
-function describeClassOrder(classes: readonly string[] = []): string[] {
+function describeClassOrder(classes: readonly string[] = []): Remark[] {
   const { compare } = new Intl.Collator('en', { numeric: true })
   const at = classes.findIndex((name, index) => compare(name, classes[index + 1] ?? name) > 0)
   if (at < 0) return []
   const [first, second] = classes.slice(at, at + 2).map((name) => JSON.stringify(name))
   return [
-    `check classes: they are sorted as in torchvision's ImageFolder, which puts ${first} before ${second}; a trained model needs the order of its outputs`,
+    note(
+      'classes',
+      `check classes: they are sorted as in torchvision's ImageFolder, which puts ${first} before ${second}`,
+      { flag: 'a trained model needs the order of its outputs' },
+    ),
   ]
 }
 
-function scoreMasks(model: Signature | undefined): Proposal['campaign'] {
+function describeMasks(layouts: readonly Layout[], model: Signature | undefined): Decision[] {
+  const output = layouts[0]?.output
+  const classes = listDeclared(layouts)
   const { shape = [] } = model?.outputs[0] ?? {}
   const type = shape.length === 2 || shape.includes(1) ? 'BinaryCrossEntropy' : 'SoftmaxCrossEntropy'
-  return {
-    fields: { training: { loss: { type } }, evaluation: { split: 'Random' } },
-    comments: { 'training.loss': 'The model predicts a class for each pixel.' },
-  }
+  return [
+    set('model.outputs', output && [{ ...output, ...(classes.length > 0 && { classes }) }]),
+    set('campaign.training.loss', { type }, 'The model predicts a class for each pixel.'),
+    set('campaign.evaluation.split', 'Random'),
+  ]
 }
 
 /** The model's largest input takes the file, and its other inputs take columns of the label table. */
@@ -204,26 +197,26 @@ function describeInputs(
   medium: MediaSettings,
   columns: readonly Profile[],
   model?: Signature,
-): Commented<ModelFields> & { guesses?: string[] } {
+): { decisions: Decision[]; used: string[] } {
   const getSize = ({ shape }: Port): number => product(shape) || Number.MAX_VALUE
   const [port, ...others] = model?.inputs.toSorted((one, other) => getSize(other) - getSize(one)) ?? []
-  const comments = {
-    'inputs.0': medium.audio
-      ? "This is the files' sample rate. Recordings are cut or padded to one length."
-      : 'Pixels range from 0 to 1. For a pretrained model, set its resize, crop, mean and std.',
-  }
-  const file = fitMedium(medium, port)
-  if (!port || others.length === 0) return { fields: { inputs: [file] }, comments }
+  const reason = medium.audio
+    ? "This is the files' sample rate. Recordings are cut or padded to one length."
+    : 'Pixels range from 0 to 1. For a pretrained model, set its resize, crop, mean and std.'
   const usable = columns.filter(({ kind }) => kind === 'number' || kind === 'category')
-  const matched = matchInputs(others, [usable], false)
+  const matched = others.length > 0 ? matchInputs(others, [usable], false) : []
   const tables = matched.map(({ name = others[0]?.name, columns, encoding }) => ({
     name,
     columns: columns.map((column) => describeColumn(column, encoding, false)),
   }))
+  const file = { ...(others.length > 0 && { name: port?.name }), ...fitMedium(medium, port) }
   return {
-    fields: { inputs: [{ name: port.name, ...file }, ...tables] },
-    comments,
-    guesses: noteGuesses(matched),
+    decisions: [
+      set('model.inputs', [file, ...tables]),
+      explain('model.inputs.0', reason),
+      ...noteGuesses(matched),
+    ],
+    used: listNames(matched.flatMap((input) => input.columns)),
   }
 }
 

@@ -1,5 +1,6 @@
 // Interprets `--model`, which names a file or one of the models that `init` builds.
 import { statSync } from 'node:fs'
+import { note, type Remark } from '../decisions.ts'
 import type { Proposal } from '../proposal.ts'
 
 export type BuiltInModel = 'network' | 'linear' | 'trees'
@@ -13,14 +14,16 @@ export function chooseModel(flag: string | undefined): ModelChoice {
 }
 
 /** Throws if the model cannot learn the task. For the default model, it adds a note if trees would suit the task. */
-export function checkChoice(proposal: Proposal, choice: ModelChoice): Proposal {
-  const { task, notes } = proposal
+export function checkChoice({ task }: Proposal, choice: ModelChoice): Remark[] {
   if (task === 'anomalies' && (choice === 'trees' || choice === 'linear'))
     throw new Error(
       `--model ${choice} needs a label to predict, so it cannot find anomalies; remove --model to use the built-in autoencoder`,
     )
-  if (choice !== 'network' || (task !== 'classification' && task !== 'regression')) return proposal
-  const note =
-    'on a table, boosted trees are usually more accurate than this network: start again with --model trees, or with --model linear for coefficients'
-  return { ...proposal, notes: [...notes, note] }
+  if (choice !== 'network' || (task !== 'classification' && task !== 'regression')) return []
+  const evidence = 'on a table, boosted trees are usually more accurate than this network'
+  return [
+    note('model', evidence, {
+      flag: 'start again with --model trees, or with --model linear for coefficients',
+    }),
+  ]
 }

@@ -1,40 +1,28 @@
 // Adapts a proposal to the built-in model.
-import { sum, sumBy } from '#util/sum.ts'
-import type { Proposal } from '../proposal.ts'
-import { toNumber } from '../columns/profile.ts'
-import type { ColumnTable } from '#data-readers/cells/table.ts'
+import { getDeviation } from '#federation/coordinator/summary/moments.ts'
+import { listNames } from '../columns/profile.ts'
+import { poolNodes, toFixedScale } from '../columns/scales.ts'
+import type { Target } from '../columns/target.ts'
+import { type Decision, set } from '../decisions.ts'
+import type { Draft } from '../proposal.ts'
 
-export function describeBuiltIn(proposal: Proposal, tables: Iterable<ColumnTable>): Proposal {
-  const { fields, comments } = proposal.model
-  const outputs = fields.outputs?.map(
-    (output) => ({ ...output, holds: output.classes ? 'Logits' : 'Values' }) as const,
-  )
-  return shareLabelScale({ ...proposal, model: { fields: { ...fields, outputs }, comments } }, tables)
+export function describeBuiltIn(draft: Draft, target: Target): Decision[] {
+  return [
+    set('model.outputs.0.holds', target.classes ? 'Logits' : 'Values'),
+    ...shareLabelScale(draft, target),
+  ]
 }
 
 /**
  * Gives a forecast's label one scale as an input and as an output. Two Standard scales would cover slightly different
- * rows, and the built-in model could then not start from "no change". The numbers are coarse, so they reveal no cell.
+ * rows, and the built-in model could then not start from "no change".
  */
-function shareLabelScale(proposal: Proposal, tables: Iterable<ColumnTable>): Proposal {
-  const { inputs: [input] = [], outputs: [output] = [] } = proposal.model.fields
-  const name = output?.column
-  if (proposal.task !== 'forecast' || !input || !output?.scale || name === undefined) return proposal
-  const missing = new Set(proposal.dataset.fields.missing)
-  const cells = [...tables].flatMap(({ columns }) => columns.get(name)?.first ?? [])
-  const values = cells.map((cell) => (missing.has(cell) ? NaN : toNumber(cell))).filter(Number.isFinite)
-  const mean = sum(values) / values.length
-  const width = Number(
-    Math.sqrt(sumBy(values, (value) => (value - mean) ** 2) / values.length).toPrecision(1),
-  )
-  if (!(width > 0)) return proposal
-  const center = Number((Math.round(mean / width) * width).toPrecision(12))
-  const scale = { type: 'Fixed' as const, fixed: { center, width } }
-  const columns = input.columns?.map((column) => (column.name === name ? { ...column, scale } : column))
-  const fields = { inputs: [{ ...input, columns }], outputs: [{ ...output, scale }] }
+function shareLabelScale({ model, rows }: Draft, { task, label, output }: Target): Decision[] {
+  if (task !== 'forecast' || !label || !output.scale) return []
+  const moments = poolNodes(label, rows.size)
+  const place = listNames(model.inputs?.[0]?.columns ?? []).indexOf(label.name)
+  if (!(getDeviation(moments) > 0) || place < 0) return []
+  const scale = { type: 'Fixed' as const, fixed: toFixedScale(moments, 1) }
   const comment = 'The model adds a change to the last input, so the input needs the same scale.'
-  return {
-    ...proposal,
-    model: { fields, comments: { ...proposal.model.comments, 'outputs.0.scale': comment } },
-  }
+  return [set(`model.inputs.0.columns.${place}.scale`, scale), set('model.outputs.0.scale', scale, comment)]
 }

@@ -1,9 +1,10 @@
 // Proposes the training settings that suit the size of the data.
 import { Survey } from '#crds/federated-round/survey.ts'
 import { sum } from '#util/sum.ts'
-import { type CampaignFields, type Commented, extendCampaign, type Proposal } from '../proposal.ts'
+import { type Decision, set, setFields, warn } from '../decisions.ts'
+import type { Draft, Proposal } from '../proposal.ts'
 import type { ModelChoice } from './choose-model.ts'
-import { withTrees } from './propose-trees.ts'
+import { proposeTrees } from './propose-trees.ts'
 
 const PATIENCE = 10
 /** With fewer steps a round learns little. With more, nodes whose data differs drift apart. */
@@ -20,51 +21,51 @@ const NETWORK = { rounds: 40, learningRate: 0.05, maximum: 1 }
 /** Smaller steps and rarer clipping end closer to the fit on the pooled rows. */
 const LINEAR = { rounds: 60, learningRate: 0.02, maximum: 5 }
 
-const EARLY_STOPPING: Commented<CampaignFields> = {
-  fields: { until: { metric: 'loss', patience: PATIENCE }, publish: 'BestRound' },
-  comments: { until: 'The campaign stops when the loss on held-out samples no longer falls.' },
-}
+const EARLY_STOPPING = setFields(
+  'campaign',
+  { until: { metric: 'loss', patience: PATIENCE }, publish: 'BestRound' },
+  { until: 'The campaign stops when the loss on held-out samples no longer falls.' },
+)
 
 /** @param isCertain whether the numbers of samples are beyond doubt, which lowering a privacy floor requires */
-export function withTraining(proposal: Proposal, choice: ModelChoice, isCertain: boolean): Proposal {
-  const surveyed = isCertain ? withSmallSurvey(proposal) : proposal
-  const trained =
-    choice === 'trees' ? withTrees(surveyed) : extendCampaign(surveyed, proposeSteps(proposal, choice))
-  // A sensor's held-out samples change from round to round, so no round is the best.
-  const ending = converges(proposal, choice) || proposal.sensor ? undefined : EARLY_STOPPING
-  return [proposeHoldout(proposal), ending]
-    .filter((added) => added !== undefined)
-    .reduce(extendCampaign, trained)
+export function proposeTraining(draft: Draft, choice: ModelChoice, isCertain: boolean): Decision[] {
+  return [
+    ...(isCertain ? proposeSmallSurvey(draft) : []),
+    ...(choice === 'trees' ? proposeTrees(draft) : proposeSteps(draft, choice)),
+    ...proposeHoldout(draft),
+    // A sensor's held-out samples change from round to round, so no round is the best.
+    ...(converges(draft, choice) || draft.sensor ? [] : EARLY_STOPPING),
+  ]
 }
 
 /** A linear model hardly overfits, and an early round that happens to score well has arbitrary coefficients. */
 const converges = ({ task }: Proposal, choice: ModelChoice): boolean =>
   choice === 'linear' && task !== 'forecast'
 
-function proposeSteps(proposal: Proposal, choice: ModelChoice): Commented<CampaignFields> {
+function proposeSteps(proposal: Draft, choice: ModelChoice): Decision[] {
   const total = Math.max(1, sum(proposal.rows.values()))
   const perNode = total / Math.max(1, proposal.rows.size)
   const batchSize = perNode < NODE_SAMPLES.few ? 16 : perNode < NODE_SAMPLES.many ? 32 : 128
   const { rounds, learningRate, maximum } = converges(proposal, choice) ? LINEAR : NETWORK
   const { optimizer, reason } = chooseOptimizer(proposal, total, choice !== 'file', learningRate)
-  return {
-    fields: {
+  const epochs = Math.max(1, Math.round(STEPS_PER_ROUND / Math.ceil(perNode / batchSize)))
+  const size = `An average node ${proposal.sensor ? 'is assumed to have' : 'has'} ${Math.round(perNode)} samples.`
+  return [
+    set(
+      'campaign.rounds',
       rounds,
-      training: {
-        optimizer,
-        schedule: { type: 'Cosine' },
-        gradientClipping: { type: 'Norm', maximum },
-        epochs: Math.max(1, Math.round(STEPS_PER_ROUND / Math.ceil(perNode / batchSize))),
-        batchSize,
-      },
-    },
-    comments: {
-      ...(converges(proposal, choice) && { rounds: 'All rounds run, so that the coefficients converge.' }),
-      'training.optimizer': reason,
-      'training.gradientClipping': 'Clipping keeps outliers from making the loss diverge.',
-      'training.epochs': `An average node ${proposal.sensor ? 'is assumed to have' : 'has'} ${Math.round(perNode)} samples.`,
-    },
-  }
+      converges(proposal, choice) ? 'All rounds run, so that the coefficients converge.' : undefined,
+    ),
+    set('campaign.training.optimizer', optimizer, reason),
+    set('campaign.training.schedule', { type: 'Cosine' }),
+    set(
+      'campaign.training.gradientClipping',
+      { type: 'Norm', maximum },
+      'Clipping keeps outliers from making the loss diverge.',
+    ),
+    set('campaign.training.epochs', epochs, size),
+    set('campaign.training.batchSize', batchSize),
+  ]
 }
 
 function chooseOptimizer({ task }: Proposal, samples: number, isBuiltIn: boolean, learningRate: number) {
@@ -86,29 +87,28 @@ function chooseOptimizer({ task }: Proposal, samples: number, isBuiltIn: boolean
 }
 
 /** An anomaly threshold comes from the scores of held-out samples, which a node sends only if it has enough. */
-function proposeHoldout({ task, rows, campaign }: Proposal): Commented<CampaignFields> | undefined {
+function proposeHoldout({ task, rows }: Proposal): Decision[] {
   const { minSamples } = Survey.parse({})
   const needed = Math.ceil((100 * (minSamples + 1)) / Math.min(...rows.values())) / 100
-  if (task !== 'anomalies' || needed <= HOLDOUT.usual) return undefined
-  return {
-    fields: {
-      evaluation: { ...campaign.fields.evaluation, holdoutFraction: Math.min(HOLDOUT.most, needed) },
-    },
-    comments: {
-      'evaluation.holdoutFraction': `A node needs ${minSamples} held-out samples to help set the threshold.`,
-    },
-  }
+  if (task !== 'anomalies' || needed <= HOLDOUT.usual) return []
+  const reason = `A node needs ${minSamples} held-out samples to help set the threshold.`
+  return [set('campaign.evaluation.holdoutFraction', Math.min(HOLDOUT.most, needed), reason)]
 }
 
 /** By default, a small node reports no statistics. If all nodes are small, the campaign could not start. */
-function withSmallSurvey(proposal: Proposal): Proposal {
-  const { inputs = [], outputs = [] } = proposal.model.fields
+function proposeSmallSurvey({ model: { inputs = [], outputs = [] }, rows: all }: Draft): Decision[] {
   const scaled = [...inputs.flatMap(({ columns = [] }) => columns), ...outputs]
-  const rows = Math.max(...proposal.rows.values())
-  if (rows >= ENOUGH_ROWS || !scaled.some(({ scale }) => scale?.type === 'Standard')) return proposal
+  const rows = Math.max(...all.values())
+  if (rows >= ENOUGH_ROWS || !scaled.some(({ scale }) => scale?.type === 'Standard')) return []
   const minSamples = Math.max(FEWEST_SAMPLES, Math.floor(rows / 2))
-  const warning = `the largest node has only ${rows} samples, so survey.minSamples is lowered to ${minSamples}; the mean of so few says more about each one`
-  const comments = { survey: 'The nodes are too small for the default, which protects them better.' }
-  const warnings = [...proposal.warnings, warning]
-  return extendCampaign({ ...proposal, warnings }, { fields: { survey: { minSamples } }, comments })
+  return [
+    set(
+      'campaign.survey',
+      { minSamples },
+      'The nodes are too small for the default, which protects them better.',
+    ),
+    warn('survey', `the largest node has only ${rows} samples`, {
+      choice: `survey.minSamples is lowered to ${minSamples}; the mean of so few says more about each one`,
+    }),
+  ]
 }

@@ -1,8 +1,10 @@
 import { expect, it } from 'vitest'
 import { toCells } from '#data-readers/cells/table.ts'
-import { proposeForTables } from '../columns/propose.ts'
 import type { TargetFlags } from '../columns/target.ts'
-import { withTrees } from './propose-trees.ts'
+import { formatRemarks } from '../decisions.ts'
+import type { Draft } from '../proposal.ts'
+import { proposeForTables } from '../testing/view.ts'
+import { proposeTrees } from './propose-trees.ts'
 
 type Columns = Record<string, (row: number) => string | number>
 
@@ -21,8 +23,10 @@ function propose(makers: Columns, flags: TargetFlags = {}) {
   return proposeForTables({ nodes, location: { hostPath: '/a/b' } }, { label: 'y', model: 'trees', ...flags })
 }
 
-const findWarning = (proposal: Parameters<typeof withTrees>[0]): string | undefined =>
-  withTrees(proposal).warnings.find((text) => text.startsWith('a leaf can hold a single group'))
+const findWarning = (proposal: Draft): string | undefined =>
+  formatRemarks(proposeTrees(proposal), 'warning').find((text) =>
+    text.startsWith('a leaf can hold a single group'),
+  )
 
 it.each<[string, Columns, TargetFlags, string]>([
   ['one large patient', { patient: first(20) }, {}, '"patient" has at least 20'],
@@ -44,7 +48,7 @@ it.each<[string, Columns, TargetFlags]>([
 })
 
 it('does not recommend --epsilon for labels from a log, which it cannot cover', () => {
-  const events = { fields: { name: 'events' }, comments: {} }
+  const events = { name: 'events' }
   expect(findWarning({ ...propose({ patient: every(30) }), events })).toContain('as personal data')
 })
 

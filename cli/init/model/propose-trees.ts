@@ -1,8 +1,9 @@
 // Proposes a campaign that grows boosted trees.
 import { TREE_FIELDS } from '#federation/trees/settings.ts'
 import { sum } from '#util/sum.ts'
-import { type CampaignFields, type Commented, extendCampaign, type Proposal } from '../proposal.ts'
 import { formatCells } from '../columns/profile.ts'
+import { type Decision, explain, note, type Remark, set, warn } from '../decisions.ts'
+import type { Draft } from '../proposal.ts'
 
 const TREES = { usual: 100, most: 300 }
 /** From this many rows on, trees often still improve after 100 rounds. Otherwise until.patience ends the campaign. */
@@ -12,45 +13,30 @@ const LARGE_NODE_ROWS = 800
 /** The default of `trainer.trees.minMembers`. */
 const MIN_MEMBERS = 3
 
-export function withTrees(proposal: Proposal): Proposal {
-  const nodes = proposal.rows.size
-  const isPlain = nodes < MIN_MEMBERS
-  const hasTrend = proposal.task === 'forecast' && !proposal.model.fields.outputs?.[0]?.classes
-  const warnings = [
-    ...proposal.warnings,
-    ...warnOfLeaves(proposal),
-    ...(isPlain
-      ? [
-          `masks need ${MIN_MEMBERS} nodes, so trainer.trees.histograms is Plain: the hub can rebuild much of a node's binned rows from its histograms; if you do not trust the hub with them, add nodes or remove --model trees`,
-        ]
-      : []),
-    ...(hasTrend
-      ? [
-          'trees cannot follow a trend beyond the range of values that they were trained on; if the series has one, remove --model trees or use --model linear',
-        ]
-      : []),
-  ]
-  const note = `masked histograms need a group of ${MIN_MEMBERS}, so all ${MIN_MEMBERS} nodes must be online in every round`
-  const notes = [...proposal.notes, ...(nodes === MIN_MEMBERS ? [note] : [])]
-  const comments = {
-    ...proposal.model.comments,
-    ...('outputs.0.scale' in proposal.model.comments && {
-      'outputs.0.scale': 'The label has the same scale as an input and as an output.',
-    }),
-    source:
-      'The campaign takes only the inputs and the output of this model, and replaces the rest by a tree ensemble.\nOn a cluster, kubectl apply -k puts the file into this ConfigMap.',
-  }
-  const described = { ...proposal, notes, warnings, model: { ...proposal.model, comments } }
-  const rounds = {
-    fields: { rounds: sum(proposal.rows.values()) < MANY_ROWS ? TREES.usual : TREES.most },
-    comments: { rounds: 'Each round adds one tree, or one per class if there are three or more.' },
-  }
+const SOURCE =
+  'The campaign takes only the inputs and the output of this model, and replaces the rest by a tree ensemble.\nOn a cluster, kubectl apply -k puts the file into this ConfigMap.'
+const TREND = warn(
+  'model',
+  'trees cannot follow a trend beyond the range of values that they were trained on',
+  {
+    flag: 'if the series has one, remove --model trees or use --model linear',
+  },
+)
+
+export function proposeTrees(draft: Draft): Decision[] {
+  const { task, rows, model, comments } = draft
+  const rounds = sum(rows.values()) < MANY_ROWS ? TREES.usual : TREES.most
+  const scale = explain('model.outputs.0.scale', 'The label has the same scale as an input and as an output.')
   return [
-    rounds,
-    isPlain ? PLAIN : proposeMasks(nodes),
-    proposeWeights(proposal),
-    proposeHoldout(proposal),
-  ].reduce(extendCampaign, described)
+    explain('model.source', SOURCE),
+    ...(comments.has(scale.subject) ? [scale] : []),
+    set('campaign.rounds', rounds, 'Each round adds one tree, or one per class if there are three or more.'),
+    ...warnOfLeaves(draft),
+    ...(rows.size < MIN_MEMBERS ? PLAIN : proposeMasks(rows.size)),
+    ...(task === 'forecast' && !model.outputs?.[0]?.classes ? [TREND] : []),
+    ...proposeWeights(draft),
+    ...proposeHoldout(draft),
+  ]
 }
 
 /** Where few or no rows were read, the mean size of a node's groups still shows how large one of them must be. */
@@ -60,11 +46,11 @@ function warnOfLeaves({
   rows,
   dataset,
   events,
-}: Proposal): string[] {
+}: Draft): Remark[] {
   const leafRows = TREE_FIELDS.minLeafRows.parse(undefined)
   const means = [...groups].map(([node, count]) => ({
     // Only a sensor has groups without groupBy.
-    columns: dataset.fields.groupBy ?? ['device'],
+    columns: dataset.groupBy ?? ['device'],
     rows: count > 0 ? Math.ceil((rows.get(node) ?? 0) / count) : 0,
   }))
   const [largest] = [...(largestGroup ? [largestGroup] : []), ...means].sort(
@@ -75,46 +61,55 @@ function warnOfLeaves({
     ? 'treat the model as personal data, because no Rows guarantee covers labels from --events'
     : "replace --model trees with --epsilon 3 and name the person's column with --group, which trains a linear model under a Rows guarantee for each person"
   return [
-    `a leaf can hold a single group, so the published model can reveal that group's label: a leaf needs ${leafRows} rows (minLeafRows), and one ${formatCells(largest.columns)} has at least ${largest.rows}; if the groups are people, ${remedy}`,
+    warn('leaves', 'a leaf can hold a single group', {
+      choice: `the published model can reveal that group's label: a leaf needs ${leafRows} rows (minLeafRows), and one ${formatCells(largest.columns)} has at least ${largest.rows}`,
+      flag: `if the groups are people, ${remedy}`,
+    }),
   ]
 }
 
-const PLAIN: Commented<CampaignFields> = {
-  fields: { trainer: { type: 'Trees', trees: { histograms: 'Plain' } } },
-  comments: {
-    'trainer.trees.histograms': `The hub can rebuild much of a node's binned rows from plain histograms. Masked needs ${MIN_MEMBERS} nodes.`,
-  },
-}
+const PLAIN = [
+  set('campaign.trainer.type', 'Trees'),
+  set(
+    'campaign.trainer.trees.histograms',
+    'Plain',
+    `The hub can rebuild much of a node's binned rows from plain histograms. Masked needs ${MIN_MEMBERS} nodes.`,
+  ),
+  warn('masks', `masks need ${MIN_MEMBERS} nodes`, {
+    choice:
+      "trainer.trees.histograms is Plain: the hub can rebuild much of a node's binned rows from its histograms",
+    flag: 'if you do not trust the hub with them, add nodes or remove --model trees',
+  }),
+]
 
-function proposeMasks(nodes: number): Commented<CampaignFields> {
+function proposeMasks(nodes: number): Decision[] {
   const minUpdates = Math.max(MIN_MEMBERS, Math.floor(nodes / 2) + 1)
-  return {
-    fields: { trainer: { type: 'Trees' }, completion: { minUpdates } },
-    comments: {
-      trainer: 'Nodes mask their histograms, so the hub sees only the sums of groups.',
-      completion: `A round counts if ${minUpdates} of the ${nodes} nodes finish it: a majority, and at least a group of ${MIN_MEMBERS} for the masks.`,
-    },
-  }
+  const quorum = `A round counts if ${minUpdates} of the ${nodes} nodes finish it: a majority, and at least a group of ${MIN_MEMBERS} for the masks.`
+  const all = note('masks', `masked histograms need a group of ${MIN_MEMBERS}`, {
+    choice: `all ${MIN_MEMBERS} nodes must be online in every round`,
+  })
+  return [
+    set(
+      'campaign.trainer',
+      { type: 'Trees' },
+      'Nodes mask their histograms, so the hub sees only the sums of groups.',
+    ),
+    set('campaign.completion', { minUpdates }, quorum),
+    ...(nodes === MIN_MEMBERS ? [all] : []),
+  ]
 }
 
 /** Trees estimate probabilities well, so with weaker weights a rare class would seldom be the most probable one. */
-function proposeWeights({ campaign: { fields, comments } }: Proposal): Commented<CampaignFields> {
-  if (!fields.training?.classWeights) return { fields: {}, comments: {} }
+function proposeWeights({ comments }: Draft): Decision[] {
+  const imbalance = comments.get('campaign.training.classWeights')
   const meaning =
     'Balanced keeps the decision from defaulting to the frequent class. The probabilities are then\nthose of data with equally frequent classes, so they overstate a rare class.'
-  return {
-    fields: { training: { classWeights: 'Balanced' } },
-    comments: { 'training.classWeights': `${comments['training.classWeights']}\n${meaning}` },
-  }
+  return imbalance ? [set('campaign.training.classWeights', 'Balanced', `${imbalance}\n${meaning}`)] : []
 }
 
-function proposeHoldout({ rows, campaign }: Proposal): Commented<CampaignFields> {
-  if (Math.min(...rows.values()) < LARGE_NODE_ROWS) return { fields: {}, comments: {} }
-  return {
-    fields: { evaluation: { ...campaign.fields.evaluation, holdoutFraction: 0.1 } },
-    comments: {
-      'evaluation.holdoutFraction':
-        'The trees never train on the held-out rows, and a tenth is enough for nodes of this size.',
-    },
-  }
+function proposeHoldout({ rows }: Draft): Decision[] {
+  const reason = 'The trees never train on the held-out rows, and a tenth is enough for nodes of this size.'
+  return Math.min(...rows.values()) < LARGE_NODE_ROWS
+    ? []
+    : [set('campaign.evaluation.holdoutFraction', 0.1, reason)]
 }

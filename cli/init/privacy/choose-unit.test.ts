@@ -5,10 +5,10 @@ import { expect, it, onTestFinished } from 'vitest'
 import { toCells } from '#data-readers/cells/table.ts'
 import { readFolderManifests } from '#local/folder/campaign-folder.ts'
 import { Random } from '#training/random.ts'
+import type { TargetFlags } from '../columns/target.ts'
 import type { InitFlags } from '../flags.ts'
 import { init } from '../init.ts'
-import { proposeForTables } from '../columns/propose.ts'
-import type { TargetFlags } from '../columns/target.ts'
+import { proposeForTables } from '../testing/view.ts'
 
 /** The numbers of a row's units. They differ between nodes. */
 interface Row {
@@ -75,8 +75,8 @@ function propose(columns: Columns, shape: Shape = {}, flags: TargetFlags = {}) {
     { nodes: new Map(tables.map((table, at) => [`n${at}`, table])), location: { hostPath: '/a/b' } },
     { label: 'y', epsilon: 3, ...flags },
   )
-  const inputs = model.fields.inputs?.[0]?.columns?.flatMap(({ name }) => (name in MEASURED ? [] : name))
-  return { unit: dataset.fields.groupBy?.join(), inputs, output: warnings.join('\n') }
+  const inputs = model.inputs?.[0]?.columns?.flatMap(({ name }) => (name in MEASURED ? [] : name))
+  return { unit: dataset.groupBy?.join(), inputs, output: warnings.join('\n') }
 }
 
 const ONE_TABLE = { nodes: 1, patients: 360 }

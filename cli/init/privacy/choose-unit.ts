@@ -2,8 +2,9 @@
 import { isNamedLikeSubject, NO_GROUP } from '#data-readers/cells/names.ts'
 import { sum } from '#util/sum.ts'
 import type { Grouping, GroupRequest } from '../columns/grouping.ts'
-import { formatNames, type Profile } from '../columns/profile.ts'
+import { formatNames, type RowProfile } from '../columns/profile.ts'
 import { MANY_SUBJECTS } from '../columns/subjects.ts'
+import { type Remark, warn } from '../decisions.ts'
 import { findIdentifiers, type Identifier, staysEqual } from './identifiers.ts'
 
 /**
@@ -20,9 +21,9 @@ type UnitRequest = Pick<GroupRequest, 'nodes' | 'splitBy'>
 
 /** `guessed` may be the person although it has few values. */
 export function findPerson(
-  columns: readonly Profile[],
+  columns: readonly RowProfile[],
   { nodes = 1, splitBy }: UnitRequest,
-  guessed?: Profile,
+  guessed?: RowProfile,
 ): { person: Identifier | undefined; identifiers: Identifier[] } {
   const tables = columns[0]?.cells.length ?? 1
   const identifiers = findIdentifiers(columns, tables === 1 || splitBy !== undefined).sort(byLikelihood)
@@ -95,9 +96,9 @@ function isCrowd(outer: Identifier, inner: Identifier, all: readonly Identifier[
 
 /** Replaces a guess that was made only to hold out subjects. Returns undefined if no column can be the person. */
 export function guessUnit(
-  columns: readonly Profile[],
+  columns: readonly RowProfile[],
   request: UnitRequest,
-  guessed?: Profile,
+  guessed?: RowProfile,
 ): Grouping | undefined {
   const { person, identifiers } = findPerson(columns, request, guessed)
   if (!person) return undefined
@@ -109,37 +110,42 @@ export function guessUnit(
     rivals.length > 0
       ? `; ${formatNames(rivals)} could also identify people, and no such column is an input`
       : ''
-  const warning = `the guarantee protects each ${formatNames([column])}, which seems to identify the person${others}; to change that, start again with --group COLUMN or --group ${NO_GROUP}`
-  const question = `Which column names the person to protect: ${formatNames([column, ...rivals])} or ${NO_GROUP}? [${column.name}]`
+  const text = `Which column names the person to protect: ${formatNames([column, ...rivals])} or ${NO_GROUP}? [${column.name}]`
+  const evidence = `the guarantee protects each ${formatNames([column])}, which seems to identify the person${others}`
+  const warning = warn(column.name, evidence, {
+    flag: `to change that, start again with --group COLUMN or --group ${NO_GROUP}`,
+    question: rivals.length > 0 ? { text, flag: 'group' } : undefined,
+  })
   return {
     group: column,
     omitted: identifiers.map((each) => each.column),
     warnings: [...(person.isPerson && rivals.length === 0 ? [] : [warning]), ...warnOfSkipped(column)],
-    ...(rivals.length > 0 && { doubt: { question, flag: 'group' } }),
   }
 }
 
-function warnOfSkipped(column: Profile): string[] {
+function warnOfSkipped(column: RowProfile): Remark[] {
   const count = sum(column.missing.values())
-  return count > 0
-    ? [
-        `nodes skip the rows without a value of ${formatNames([column])} (${count} of those that were read), because no guarantee can assign them to a person`,
-      ]
-    : []
+  const evidence = `nodes skip the rows without a value of ${formatNames([column])} (${count} of those that were read), because no guarantee can assign them to a person`
+  return count > 0 ? [warn(column.name, evidence)] : []
 }
 
 /** The user's groups stay, even if they divide a person. A rival that may be a measurement becomes an input. */
 export function checkUnit(
-  columns: readonly Profile[],
+  columns: readonly RowProfile[],
   request: UnitRequest,
-  groups: readonly Profile[],
+  groups: readonly RowProfile[],
 ): Grouping {
   const { person, identifiers } = findPerson(columns, request)
   const divided = person && !groups.every((group) => staysEqual(group, person.repeats)) ? [person.column] : []
   const codes = identifiers.filter(({ isCode, isPerson }) => isCode || isPerson).map(({ column }) => column)
-  const warnings = divided.map(
-    (column) =>
-      `the guarantee protects each ${formatNames(groups)}, but one ${formatNames([column])} can have several; if that column identifies the person, people are protected less than epsilon states, so start again with --group ${JSON.stringify(column.name)}`,
+  const warnings = divided.map((column) =>
+    warn(
+      column.name,
+      `the guarantee protects each ${formatNames(groups)}, but one ${formatNames([column])} can have several`,
+      {
+        flag: `if that column identifies the person, people are protected less than epsilon states, so start again with --group ${JSON.stringify(column.name)}`,
+      },
+    ),
   )
   return { omitted: [...divided, ...codes], warnings }
 }

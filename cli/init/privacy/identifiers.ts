@@ -4,7 +4,7 @@ import { isNamedLikeSubject, PERSON, toPlain } from '#data-readers/cells/names.t
 import { listSteps } from '#data-readers/cells/table.ts'
 import { spreadIndices } from '#simulation/fleet/listed-files.ts'
 import { sumBy } from '#util/sum.ts'
-import { type Profile, toNumber } from '../columns/profile.ts'
+import { type RowProfile, toNumber } from '../columns/profile.ts'
 import {
   findSubjects,
   isCounter,
@@ -17,7 +17,7 @@ import {
 type Repeat = readonly [node: number, firstRow: number, row: number]
 
 export interface Identifier {
-  readonly column: Profile
+  readonly column: RowProfile
   /** The number of different values, summed over the nodes. */
   readonly units: number
   /** A sample of the rows that repeat a value. */
@@ -52,12 +52,12 @@ const MAX_SCALE_VALUES = 101
 const COMPACT_DATE = /^(?:19|20)\d\d(?:0[1-9]|1[0-2])[0-3]\d$/
 
 /** @param isOneTable whether all rows come from one table, so that shared values say nothing about a column */
-export function findIdentifiers(columns: readonly Profile[], isOneTable: boolean): Identifier[] {
+export function findIdentifiers(columns: readonly RowProfile[], isOneTable: boolean): Identifier[] {
   const subjects = new Set(findSubjects(columns).map(({ column }) => column))
   const varying = columns.filter(({ values }) => values.size > 1)
   const compared = Array.from(
     spreadIndices(varying.length, MAX_COMPARED.columns),
-    (at) => varying[at] as Profile,
+    (at) => varying[at] as RowProfile,
   )
   return varying.filter(isDiscrete).flatMap((column) => {
     const { firstRows, values, units, repeats, repeatedShare, missingShare, isApart } = indexRows(column)
@@ -84,7 +84,7 @@ function showsIdentity({ column, units, attributes, isApart }: Identifier, isEvi
 }
 
 /** `firstRows` has the first row of each value on each node, in the order of the values. */
-function indexRows({ cells, missing, isNumeric }: Profile) {
+function indexRows({ cells, missing, isNumeric }: RowProfile) {
   const nodes = cells.map((first) => Map.groupBy(first.keys(), (row) => first[row] ?? ''))
   const texts = [...new Set(nodes.flatMap((own) => [...own.keys()])).difference(missing)]
   const values = isNumeric ? texts.sort((one, other) => Number(one) - Number(other)) : texts.sort()
@@ -111,7 +111,10 @@ function indexRows({ cells, missing, isNumeric }: Profile) {
 }
 
 /** `isEvident` says that no measurement would repeat such values. */
-function describeForm(column: Profile, values: readonly string[]): { isCode: boolean; isEvident: boolean } {
+function describeForm(
+  column: RowProfile,
+  values: readonly string[],
+): { isCode: boolean; isEvident: boolean } {
   const hasOneWidth = values.every(({ length }) => length === values[0]?.length)
   if (!column.isNumeric) {
     const isCode = hasOneWidth || values.every((text) => /\d/.test(text))
@@ -136,7 +139,7 @@ function describeForm(column: Profile, values: readonly string[]): { isCode: boo
 }
 
 /** Whether the column keeps its value in the rows that repeat an identifier. Missing cells count for neither side. */
-export function staysEqual({ cells, missing }: Profile, repeats: readonly Repeat[]): boolean {
+export function staysEqual({ cells, missing }: RowProfile, repeats: readonly Repeat[]): boolean {
   let allowed = MAX_EXCEPTIONS * repeats.length
   return repeats.every(([node, firstRow, row]) => {
     const one = cells[node]?.[firstRow] ?? ''
@@ -147,7 +150,7 @@ export function staysEqual({ cells, missing }: Profile, repeats: readonly Repeat
 
 /** A column that is derived from a quantity, as an age group is from the age, never returns to an earlier value. */
 function variesFreely(
-  { cells, missing }: Profile,
+  { cells, missing }: RowProfile,
   firstRows: readonly (readonly number[])[],
   repeats: number,
 ): boolean {

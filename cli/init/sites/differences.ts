@@ -1,13 +1,12 @@
 // Finds the sites whose names, types or units differ from the others', and says what their owners can do.
-import { toLooseName } from '#data-readers/table/match-columns.ts'
 import { quote } from '#data-readers/table/diagnosis.ts'
+import { toLooseName } from '#data-readers/table/match-columns.ts'
 import { DistantNodes } from '#federation/coordinator/summary/distant-nodes.ts'
 import { EMPTY, getDeviation, type Moments, pool } from '#federation/coordinator/summary/moments.ts'
 import { formatClauses, formatList } from '#util/text/shorten.ts'
 import { formatCells, type Profile } from '../columns/profile.ts'
-import { measureNodes } from '../columns/scales.ts'
-import { findDescribed } from './cells.ts'
-import type { Sites } from './read.ts'
+import { type Remark, warn } from '../decisions.ts'
+import { findDescribed, type Sites } from './read.ts'
 
 /** Ends a sentence that names a difference. */
 export function advise(sites: Sites, owner: string, setting: string): string {
@@ -16,7 +15,7 @@ export function advise(sites: Sites, owner: string, setting: string): string {
 }
 
 /** A name is usual if most sites have it. In a tie, the first site decides. */
-export function warnOfNames(sites: Sites, ignored: readonly string[]): string[] {
+export function warnOfNames(sites: Sites, ignored: readonly string[]): Remark[] {
   const skipped = new Set(ignored.map(toLooseName))
   const own = [...sites.values()].map(
     ({ columns }) => new Map(columns.map(({ name }) => [toLooseName(name), name])),
@@ -33,15 +32,17 @@ export function warnOfNames(sites: Sites, ignored: readonly string[]): string[] 
     const extra = [...(own[at] ?? [])].flatMap(([key, name]) => (isUsual(key) ? [] : name))
     if (lacking.length === 0) return []
     const lacks = `site ${site} does not describe ${formatCells(lacking)}`
-    if (extra.length === 0) return lacks
+    if (extra.length === 0) return warn(site, lacks)
     const pairs = extra.map((name, place) => `${quote(name)}: ${quote(lacking[place] ?? '')}`)
     const rename = `rename: {${extra.length === lacking.length ? formatList(pairs, 10) : 'OLD: NEW'}}`
-    return `${lacks}, but ${formatCells(extra)}; if these mean the same, ${advise(sites, 'its owner', rename)}`
+    return warn(site, `${lacks}, but ${formatCells(extra)}`, {
+      flag: `if these mean the same, ${advise(sites, 'its owner', rename)}`,
+    })
   })
 }
 
 /** A site fails on a cell that is not a number. Categories that are numbers at some sites have their own warning. */
-export function warnOfTypes(sites: Sites, numbers: readonly Profile[]): string[] {
+export function warnOfTypes(sites: Sites, numbers: readonly Profile[]): Remark[] {
   return numbers.flatMap(({ name }) => {
     const types = Map.groupBy(sites, ([, dataset]) => {
       const { type, unit } = findDescribed(dataset, name) ?? {}
@@ -56,24 +57,29 @@ export function warnOfTypes(sites: Sites, numbers: readonly Profile[]): string[]
     )
     const setting = `convert: [{name: ${quote(name)}, unit: TEXT, scale: FACTOR}]`
     return types.size > 1
-      ? `column ${quote(name)} has different types (${formatClauses(parts, 4)}); ${advise(sites, 'an owner', setting)}`
+      ? warn(name, `column ${quote(name)} has different types (${formatClauses(parts, 4)})`, {
+          flag: advise(sites, 'an owner', setting),
+        })
       : []
   })
 }
 
-export function warnOfUnits(sites: Sites, numbers: readonly Profile[]): string[] {
+export function warnOfUnits(sites: Sites, numbers: readonly Profile[]): Remark[] {
   const names = [...sites.keys()]
   const format = (moments: Moments): string =>
     `${Number(moments.mean.toPrecision(3))} ± ${Number(getDeviation(moments).toPrecision(2))}`
   return numbers.flatMap((column) => {
-    const measured = measureNodes(column, [...sites.values()])
+    const measured = column.measure()
     const distant = new DistantNodes<0>()
     for (const [at, moments] of measured.entries()) distant.add(names[at] ?? '', 0, moments)
     const setting = `convert: [{name: ${quote(column.name)}, scale: FACTOR, offset: NUMBER}]`
     return [...distant.list().keys()].map((site) => {
       const at = names.indexOf(site)
       const others = measured.toSpliced(at, 1).reduce(pool, EMPTY)
-      return `column ${quote(column.name)} is about ${format(measured[at] ?? EMPTY)} at site ${site}, and ${format(others)} elsewhere; if the site has another unit, ${advise(sites, 'its owner', setting)}`
+      const evidence = `column ${quote(column.name)} is about ${format(measured[at] ?? EMPTY)} at site ${site}, and ${format(others)} elsewhere`
+      return warn(column.name, evidence, {
+        flag: `if the site has another unit, ${advise(sites, 'its owner', setting)}`,
+      })
     })
   })
 }

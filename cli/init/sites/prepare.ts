@@ -1,30 +1,26 @@
 // Proposes a campaign for sites of which there are only descriptions. Its folder has no data.
 import { PURPOSE_ANNOTATION } from '#crds/common/names.ts'
-import { PERSON, toPlain, NO_GROUP } from '#data-readers/cells/names.ts'
+import { NO_GROUP, PERSON, toPlain } from '#data-readers/cells/names.ts'
 import { quote } from '#data-readers/table/diagnosis.ts'
 import { toLooseName } from '#data-readers/table/match-columns.ts'
 import { formatCommand } from '#local/folder/trainers.ts'
-import type { ColumnDescription } from '#site-agent/description/format.ts'
-import type { Proposal } from '../proposal.ts'
-import { type Request, withSettings } from '../settings.ts'
+import { sumBy } from '#util/sum.ts'
 import { readSignature } from '../columns/match-model.ts'
 import type { Order } from '../columns/order.ts'
-import type { Prepared } from '../tables/prepare.ts'
-import { formatCells, type Profile, profileColumns } from '../columns/profile.ts'
-import type { Tables } from '../columns/propose.ts'
-import { convertTables, proposeForColumns } from '../tables/propose.ts'
-import { withFixedScales } from '../columns/scales.ts'
-import { findDescribed, toTable } from './cells.ts'
+import { formatCells } from '../columns/profile.ts'
+import { proposeForColumns } from '../columns/propose.ts'
+import { fixScales } from '../columns/scales.ts'
+import type { ProfiledSource } from '../columns/source.ts'
+import { type Decision, explain, formatRemarks, note, type Remark, set, warn } from '../decisions.ts'
+import type { Prepared } from '../prepared.ts'
+import { type Draft, extend, type Proposal, type Step } from '../proposal.ts'
+import { applySettings, type Request } from '../settings.ts'
 import { advise, warnOfNames, warnOfTypes, warnOfUnits } from './differences.ts'
-import { chooseDataset, readDescriptions, type Sites } from './read.ts'
+import { profileSites } from './profile.ts'
+import { chooseDataset, findDescribed, readDescriptions, type Sites } from './read.ts'
 
 /** The other settings need rows, or concern the files, which each owner describes in the policy. */
 const SETTABLE = ['missing', 'columns', 'weightColumn', 'labelColumns']
-const KINDS: Partial<Record<ColumnDescription['type'], Profile['kind']>> = {
-  Identifier: 'identifier',
-  Time: 'time',
-  Text: 'text',
-}
 const UNKNOWN =
   'A description names no rare category or class. Such an input is missing, and such a label skips its row.'
 const WITHHELD = `an owner who describes the data without --group withholds even common values, so ask for descriptions with --group COLUMN or --group ${NO_GROUP}`
@@ -45,29 +41,19 @@ export async function prepareSites(
     throw new Error(
       `--epsilon needs the number of groups at every site; ask the owners to describe their data with --group ${order.fields.groupBy?.map(quote).join(' ')}`,
     )
-  const data = toTables(name, sites, { flags, order, misnamed })
-  const proposal = withFixedScales(proposeForColumns(data, flags, model && readSignature(model)))
-  const numbers = profileColumns([...convertTables(data, flags).nodes.values()]).filter((column) =>
-    proposal.scales?.has(column.name),
+  const source = toSource(name, sites, { flags, order, misnamed })
+  const compare: Step = ({ scales }) => {
+    const numbers = source.columns.filter((column) => scales?.has(column.name))
+    return [...warnOfTypes(sites, numbers), ...warnOfUnits(sites, numbers)]
+  }
+  const proposal = extend(
+    proposeForColumns(source, flags, model && readSignature(model)),
+    fixScales,
+    compare,
+    describeSites,
+    ({ dataset }) => applySettings(dataset, flags.given),
   )
-  const warnings = [
-    ...misnamed,
-    ...warnOfTypes(sites, numbers),
-    ...warnOfUnits(sites, numbers),
-    ...proposal.warnings,
-  ]
-  const dataset = [...sites.values()][0]?.name ?? name
-  const tolerant = withSettings(
-    {
-      ...withComments(proposal),
-      notes: [...proposal.notes, `check that no class or input is missing: ${WITHHELD}`],
-      groups,
-      warnings,
-      siteDataset: dataset,
-    },
-    { settings: { columns: [{ name: '*', whenUnknown: 'Missing' }] }, removed: [] },
-  )
-  return { proposal: withSettings(tolerant, flags.given), entries: [] }
+  return { proposal: { ...proposal, groups, siteDataset: [...sites.values()][0]?.name ?? name }, entries: [] }
 }
 
 function checkFlags({ test, sheet, splitBy, nodes, horizon, task, given }: Request): void {
@@ -90,15 +76,21 @@ function checkFlags({ test, sheet, splitBy, nodes, horizon, task, given }: Reque
     )
 }
 
-function toTables(
+function toSource(
   name: string,
   sites: Sites,
-  { flags: { label, task }, order, misnamed }: { flags: Request; order: Order; misnamed: readonly string[] },
-): Tables {
+  {
+    flags: { label, task, given },
+    order,
+    misnamed,
+  }: { flags: Request; order: Order; misnamed: readonly Remark[] },
+): ProfiledSource {
   const labels = [...sites.values()].map((dataset) => findDescribed(dataset, label ?? ''))
   if (labels.includes(undefined) && labels.some(Boolean))
     throw new Error(
-      [`--label ${label}: not every site describes this column`, ...misnamed].join('. Warning: '),
+      [`--label ${label}: not every site describes this column`, ...formatRemarks(misnamed, 'warning')].join(
+        '. Warning: ',
+      ),
     )
   const values = new Set(labels.flatMap((column) => Object.keys(column?.values ?? {})))
   const isBare = values.size < 2 && labels.every((column) => column !== undefined && !column.quantiles)
@@ -109,15 +101,18 @@ function toTables(
     task === undefined
       ? labels.some((column) => !column?.quantiles && Object.keys(column?.values ?? {}).length > 1)
       : task === 'classification'
-  const nodes = new Map(
-    [...sites].map(([site, dataset], at) => [site, toTable(dataset, hasClasses ? labels[at] : undefined)]),
-  )
-  const columns = [...sites.values()].flatMap((dataset) => dataset.columns)
-  const kinds = new Map(columns.map((column) => [column.name, KINDS[column.type]]))
   const adviseMapping = (column: string): string =>
     advise(sites, 'an owner', `convert: [{name: ${quote(column)}, values: [{text: "OLD", value: "NEW"}]}]`)
-  const location = { hostPath: `/srv/tributary/${name}/samples.csv` }
-  return { nodes, order, location, described: { kinds, adviseMapping } }
+  const hostPath = 'Only nodes use this path. The owner of a site chooses its files.'
+  return {
+    nodes: new Map([...sites].map(([site, { rows }]) => [site, rows])),
+    columns: profileSites([...sites.values()], given.settings, hasClasses ? labels : []),
+    order,
+    examinedRows: sumBy(sites.values(), ({ rows }) => rows),
+    mayLack: true,
+    adviseMapping,
+    decisions: [set('dataset.hostPath', `/srv/tributary/${name}/samples.csv`, hostPath), ...misnamed],
+  }
 }
 
 /** Only an owner can count groups, so `groups` is absent unless all have. */
@@ -148,27 +143,27 @@ function findGroups(sites: Sites, { group }: Request): Pick<Proposal, 'groups'> 
   const warnings =
     person && !groupBy && group === undefined
       ? [
-          `if several rows share a value of ${quote(person.name)}, ask the owners to describe their data with --group ${quote(person.name)}`,
+          warn(
+            person.name,
+            `if several rows share a value of ${quote(person.name)}, ask the owners to describe their data with --group ${quote(person.name)}`,
+          ),
         ]
       : []
   const isCounted = groupBy && datasets.every((dataset) => toKey(dataset.groupBy) === toKey(groupBy))
   const fields = groupBy ? { groupBy } : {}
   return {
-    order: { fields, comments: {}, series: [], omitted: [], warnings, holdsOutGroups: groupBy !== undefined },
+    order: { fields, series: [], omitted: [], warnings, holdsOutGroups: groupBy !== undefined },
     groups: isCounted ? new Map([...sites].map(([site, { groups = 0 }]) => [site, groups])) : undefined,
   }
 }
 
-function withComments({ dataset, campaign, ...proposal }: Proposal): Proposal {
-  const hostPath = 'Only nodes use this path. The owner of a site chooses its files.'
+function describeSites({ dataset }: Draft): Decision[] {
   const split = 'A description does not show the order of the rows, so they are held out at random.'
-  return {
-    ...proposal,
-    dataset: { ...dataset, comments: { ...dataset.comments, hostPath, columns: UNKNOWN } },
-    campaign: dataset.fields.groupBy
-      ? campaign
-      : { ...campaign, comments: { ...campaign.comments, 'evaluation.split': split } },
-  }
+  return [
+    set('dataset.columns', [...(dataset.columns ?? []), { name: '*', whenUnknown: 'Missing' }], UNKNOWN),
+    ...(dataset.groupBy ? [] : [explain('campaign.evaluation.split', split)]),
+    note('descriptions', `check that no class or input is missing: ${WITHHELD}`),
+  ]
 }
 
 /** The last line is the command to run now. */

@@ -1,11 +1,16 @@
 // Reads the files of `tributary site describe`, and finds the data set that the sites share.
 import { open, stat } from 'node:fs/promises'
 import { parse } from 'yaml'
-import { findDescribed } from './cells.ts'
 import { ObjectName } from '#crds/common/kubernetes.ts'
 import { quote } from '#data-readers/table/diagnosis.ts'
+import { toLooseName } from '#data-readers/table/match-columns.ts'
 import { sanitize } from '#insights/sanitize.ts'
-import { type DatasetDescription, DESCRIPTION_KIND, SiteDescription } from '#site-agent/description/format.ts'
+import {
+  type ColumnDescription,
+  type DatasetDescription,
+  DESCRIPTION_KIND,
+  SiteDescription,
+} from '#site-agent/description/format.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { readBounded } from '#util/files/bounded.ts'
 import { formatClauses, formatList, truncate } from '#util/text/shorten.ts'
@@ -97,4 +102,11 @@ export function chooseDataset(all: readonly SiteDescription[], folder: string, l
       `a manifest cannot name data set ${quote(name)}; its owners must use lower-case letters, digits and -`,
     )
   return select(name)
+}
+
+export function findDescribed({ columns }: DatasetDescription, name: string): ColumnDescription | undefined {
+  const loose = toLooseName(name)
+  return (
+    columns.find((each) => each.name === name) ?? columns.find((each) => toLooseName(each.name) === loose)
+  )
 }

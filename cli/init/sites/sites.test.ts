@@ -9,6 +9,7 @@ import { checkFolder } from '../../check/folder.ts'
 import type { InitFlags } from '../flags.ts'
 import { init } from '../init.ts'
 import { toRequest } from '../settings.ts'
+import { view } from '../testing/view.ts'
 import { prepareSites } from './prepare.ts'
 
 let dir: string
@@ -48,7 +49,8 @@ function describeSites(odd: Change = {}, all: object = {}): string[] {
 
 async function propose(data: string[], flags: Partial<InitFlags> = {}) {
   const request = toRequest({ data, label: 'sick', ...flags }, { settings: {}, removed: [] })
-  return (await prepareSites('study', request, undefined))?.proposal
+  const prepared = await prepareSites('study', request, undefined)
+  return prepared && view(prepared.proposal)
 }
 
 it('asks for other descriptions if they withhold the label', async () => {
@@ -124,17 +126,17 @@ it('takes the groups that the owners have counted', async () => {
   const proposal = await propose(
     describeSites({ dataset: { groups: 90 } }, { groupBy: ['patient'], groups: 200 }),
   )
-  expect(proposal?.dataset.fields.groupBy).toEqual(['patient'])
+  expect(proposal?.dataset.groupBy).toEqual(['patient'])
   expect([...(proposal?.groups?.values() ?? [])]).toEqual([200, 200, 90])
 })
 
 it('scales a label that is a quantity, and never takes made-up numbers for classes', async () => {
   const quantity = await propose(describeSites(), { label: 'temp' })
-  expect(quantity?.model.fields.outputs).toMatchObject([{ scale: { type: 'Fixed' } }])
+  expect(quantity?.model.outputs).toMatchObject([{ scale: { type: 'Fixed' } }])
   const classes = await propose(
     describeSites({ columns: { sick: { type: 'Number', quantiles: { p25: 0, p75: 1 } } } }),
   )
-  expect(classes?.model.fields.outputs).toMatchObject([{ classes: ['0', '1'] }])
+  expect(classes?.model.outputs).toMatchObject([{ classes: ['0', '1'] }])
 })
 
 it.each<[Change, Partial<InitFlags>, string]>([

@@ -1,9 +1,8 @@
 // Describes a long table, which has one row per time and tag, if --label names one of its tags. It only sorts the cells
 // by tag. The nodes' reader makes the samples, and counts them.
+import { type ColumnTable, listSteps, toCells } from '#data-readers/cells/table.ts'
 import { renameColumns, toLooseName } from '#data-readers/table/match-columns.ts'
 import { VALUE_COLUMNS } from '#data-readers/windows/infer-settings.ts'
-import type { DatasetFields } from '../proposal.ts'
-import { markKept } from '../files/filter-rows.ts'
 import {
   describeOrder,
   findClock,
@@ -13,19 +12,20 @@ import {
   type OrderRequest,
   protectSeries,
 } from '../columns/order.ts'
-import { type Profile } from '../columns/profile.ts'
-import { type ColumnTable, listSteps, toCells } from '#data-readers/cells/table.ts'
+import type { RowProfile } from '../columns/profile.ts'
 import { findColumn } from '../columns/target.ts'
+import { type DatasetFields, note, type Remark } from '../decisions.ts'
+import { markKept } from '../files/filter-rows.ts'
 
 export interface LongColumns {
-  readonly tag: Profile
-  readonly value: Profile
+  readonly tag: RowProfile
+  readonly value: RowProfile
 }
 
 export interface LongTable {
   readonly order: Order
   readonly fields: DatasetFields
-  readonly note: string
+  readonly remark: Remark
 }
 
 /** WinCC writes VarValue. */
@@ -43,11 +43,11 @@ const MAX_INTERVALS = 1.5
 
 /** Returns undefined for a wide table. */
 export function findLongColumns(
-  columns: readonly Profile[],
+  columns: readonly RowProfile[],
   label: string | undefined,
   { longForm: { tagColumn, valueColumn } = {}, rename }: OrderRequest['settings'],
 ): LongColumns | undefined {
-  const find = (field: string, name?: string): Profile | undefined =>
+  const find = (field: string, name?: string): RowProfile | undefined =>
     name === undefined ? undefined : findColumn(`--set longForm.${field}`, name, columns)
   const isTag = label !== undefined && !columns.some(({ name }) => toLooseName(name) === toLooseName(label))
   // A numbered tag also occurs among the rows' ids and values, which have more different cells.
@@ -107,7 +107,7 @@ interface LongRequest extends Pick<OrderRequest, 'group' | 'settings' | 'epsilon
 }
 
 export function describeLongTable(
-  columns: readonly Profile[],
+  columns: readonly RowProfile[],
   { tag, value }: LongColumns,
   { label, tags, ...request }: LongRequest,
 ): LongTable {
@@ -139,15 +139,19 @@ export function describeLongTable(
       ...(request.settings.longForm?.stepSeconds === undefined && { stepSeconds }),
       columns: [{ name: '*', aggregate: 'Last', carryForwardSeconds }],
     },
-    note: `each value of ${JSON.stringify(tag.name)} is a column, with one row per ${stepSeconds} s, and a reading is held for up to ${carryForwardSeconds} s; check stepSeconds and columns`,
+    remark: note(
+      tag.name,
+      `each value of ${JSON.stringify(tag.name)} is a column, with one row per ${stepSeconds} s, and a reading is held for up to ${carryForwardSeconds} s`,
+      { flag: 'check stepSeconds and columns' },
+    ),
   }
 }
 
 /** Returns the sorted times of each tag, for each node and group. */
 function listSeries(
   times: readonly (readonly number[])[],
-  tag: Profile,
-  groups: readonly Profile[],
+  tag: RowProfile,
+  groups: readonly RowProfile[],
 ): Map<string, number[][]> {
   const all = times.flatMap((own, node) => {
     const rows = [...own.keys()].filter((row) => !Number.isNaN(own[row]))

@@ -1,41 +1,27 @@
 // Reads the user's tables, and returns the proposal with the data files of its folder.
 import { basename, join, resolve } from 'node:path'
+import type { ColumnTable } from '#data-readers/cells/table.ts'
 import { quote } from '#data-readers/table/diagnosis.ts'
-import { sum } from '#util/sum.ts'
 import { describeSums, findSums } from '#simulation/signs/values.ts'
-import { buildModel } from '../model/build-model.ts'
-import type { ModelChoice } from '../model/choose-model.ts'
-import type { DatasetFields, Proposal } from '../proposal.ts'
-import { type Request, withSettings } from '../settings.ts'
+import { countGroups } from '../columns/groups.ts'
+import { readSignature } from '../columns/match-model.ts'
+import type { Tables } from '../columns/source.ts'
+import { type DatasetFields, type Decision, note, set, setFields, warn } from '../decisions.ts'
+import { getTableExtension } from '../files/locate.ts'
+import { FILE_FIELDS, MAX_SPLIT_CELLS, readTables } from '../files/read.ts'
+import type { Labeler, Prepared } from '../prepared.ts'
+import { extend, type Proposal, toDraft } from '../proposal.ts'
+import type { Request } from '../settings.ts'
 import { checkSplit, findSource, nameSources } from '../sources.ts'
 import type { Entry } from '../write-folder.ts'
-import { getTableExtension, type Location } from '../files/locate.ts'
-import { readSignature } from '../columns/match-model.ts'
-import type { Tables } from '../columns/propose.ts'
-import { countGroups } from '../columns/scales.ts'
-import { formatCsv, splitByColumn, splitEvenly } from './split.ts'
-import type { ColumnTable } from '#data-readers/cells/table.ts'
 import { proposeForFiles } from './propose.ts'
-import { FILE_FIELDS, MAX_SPLIT_CELLS, readTables } from '../files/read.ts'
-import { readEventLog } from '../events/log.ts'
-import { linkLog } from '../events/propose.ts'
-import { proposeWithEvents } from '../events/tables.ts'
-
-export interface Prepared {
-  readonly proposal: Proposal
-  readonly entries: readonly Entry[]
-  /** Whether a part of the data was not read. */
-  readonly isPartial?: boolean
-  /** Replaces the usual next steps. */
-  readonly listSteps?: (folder: string) => string[]
-}
-
-export type Prepare = (name: string, request: Request, model: Uint8Array | undefined) => Promise<Prepared>
+import { formatCsv, splitByColumn, splitEvenly } from './split.ts'
 
 export async function prepareTables(
   name: string,
   flags: Request,
   model: Uint8Array | undefined,
+  labeler?: Labeler,
 ): Promise<Prepared> {
   const sources = nameSources(await Promise.all(flags.data.map(findSource)))
   const test = flags.test === undefined ? undefined : await findSource(flags.test)
@@ -48,42 +34,39 @@ export async function prepareTables(
   const settings = { ...(flags.sheet && { sheet: flags.sheet }), ...flags.given.settings }
   const data = await readTables(name, { sources, test, label: flags.label, settings, isSplit })
   const signature = model && readSignature(model)
-  const log = await readEventLog(name, flags)
   const propose = (tables: Tables): Proposal => {
-    const forRequest = (request: Request) =>
-      withSettings(proposeForFiles(tables, request, signature), flags.given)
-    return log ? proposeWithEvents({ name, log, data: tables }, flags, forRequest) : forRequest(flags)
+    const { request = flags, target, step = () => [] } = labeler?.plan(tables, flags) ?? {}
+    return extend(proposeForFiles(tables, request, { model: signature, target }), step)
   }
   const extension = test?.isDirectory === false ? getTableExtension(test.path) : ''
   const testLink = test ? [{ path: `test${extension}`, target: resolve(test.path) }] : []
   const isPartial = [...data.nodes.values(), data.test].some((table) => table?.isPartial)
   // A log must lie beside a directory of readings, not in it.
   const links = [...sources].map(([node, { path, isDirectory }]) => ({
-    path: join('data', node, isDirectory && !log ? '' : basename(data.location.hostPath)),
+    path: join('data', node, isDirectory && !labeler ? '' : basename(data.location.hostPath)),
     target: resolve(path),
   }))
   const { proposal, entries } = isSplit
     ? split(name, data, { flags, propose, testLink })
     : { proposal: propose(data), entries: [...links, ...testLink] }
   const dirs = [...[...proposal.rows.keys()].map((node) => join('data', node)), ...testLink.map(() => '')]
-  return { proposal, entries: [...entries, ...(log ? linkLog(log, dirs) : [])], isPartial }
+  return { proposal, entries: [...entries, ...(labeler?.link(dirs) ?? [])], isPartial }
 }
 
 /** The nodes' parts are plain CSV files, so they keep only the original's delimiter, decimal mark and names of tags. */
 function describeParts(
-  fields: DatasetFields,
-  { csv: { decimal, delimiter } = {}, rename }: Location,
+  { longForm }: DatasetFields,
+  { csv: { decimal, delimiter } = {}, rename }: DatasetFields,
   whole: ColumnTable,
-): DatasetFields {
+): Decision[] {
   const csv = {
     ...(decimal && { decimal }),
     ...(delimiter && delimiter === whole.delimiter && { delimiter }),
   }
-  return {
-    ...Object.fromEntries(Object.entries(fields).filter(([field]) => !FILE_FIELDS.includes(field))),
-    ...(Object.keys(csv).length > 0 && { csv }),
-    ...(fields.longForm && rename && { rename }),
-  }
+  return [
+    ...FILE_FIELDS.map((field) => set(`dataset.${field}`, undefined)),
+    ...setFields('dataset', { ...(Object.keys(csv).length > 0 && { csv }), ...(longForm && { rename }) }),
+  ]
 }
 
 function split(
@@ -106,9 +89,9 @@ function split(
     flags,
     propose,
   )
-  const fields = describeParts(proposal.dataset.fields, data.location, whole)
+  const { dataset } = toDraft(proposal)
   const files = [...nodes].map(([node, table]) => ({
-    path: join('data', node, basename(fields.hostPath ?? '')),
+    path: join('data', node, basename(dataset.hostPath ?? '')),
     content: formatCsv(table),
   }))
   const test = data.test && rewritesTest ? [{ path: 'test.csv', content: formatCsv(data.test) }] : testLink
@@ -119,9 +102,9 @@ function split(
       findSums(first.length, (row) => Number(first[row]?.replace(',', '.'))),
     ] as const
   })
-  const warnings = [...proposal.warnings, ...describeSums(new Map(sums))]
+  const warnings = describeSums(new Map(sums)).map((text) => warn('sums', text))
   return {
-    proposal: { ...proposal, warnings, dataset: { ...proposal.dataset, fields } },
+    proposal: extend(proposal, () => [...describeParts(dataset, data.location, whole), ...warnings]),
     entries: [...files, ...test],
   }
 }
@@ -135,32 +118,22 @@ function splitRows(
   if (splitBy !== undefined) {
     // The column may name the machines of the log.
     const nodes = splitByColumn(whole, splitBy, events !== undefined)
-    const proposal = propose({ ...data, nodes })
-    const note = `the nodes are named after the values of ${JSON.stringify(splitBy)}, which kept runs and reports will show; to hide them, rename the directories in data/`
-    return { nodes, proposal: { ...proposal, notes: [...(whole.notes ?? []), ...proposal.notes, note] } }
+    const evidence = `the nodes are named after the values of ${JSON.stringify(splitBy)}, which kept runs and reports will show`
+    const notes = [
+      ...(whole.notes ?? []).map((text) => note('files', text)),
+      note(splitBy, evidence, { flag: 'to hide them, rename the directories in data/' }),
+    ]
+    return { nodes, proposal: extend(propose({ ...data, nodes }), () => notes) }
   }
   // The groups and times of the whole table decide how it is split.
   const proposal = propose(data)
-  const nodes = splitEvenly(whole, count, proposal)
-  const rows = new Map([...nodes].map(([node, table]) => [node, table.rows]))
-  const groups = countGroups(nodes, proposal.dataset.fields.groupBy)
-  return { nodes, proposal: { ...proposal, rows, groups } }
-}
-
-export function buildTableModel({ task, rows, model }: Proposal, choice: ModelChoice): Uint8Array {
-  const [{ columns = [], window } = {}] = model.fields.inputs ?? []
-  const [{ column, classes } = {}] = model.fields.outputs ?? []
-  const widths = columns.map(({ categories, size }) => categories?.length ?? size ?? 1)
-  const label = classes ? -1 : columns.findIndex(({ name }) => name === column)
-  return buildModel({
-    task,
-    isLinear: choice !== 'network',
-    inputs: sum(widths),
-    outputs: classes?.length ?? 1,
-    rows: sum(rows.values()),
-    window: window && {
-      rows: window.rows,
-      ...(label >= 0 && choice !== 'trees' && { labelInput: sum(widths.slice(0, label)) }),
-    },
-  })
+  const draft = toDraft(proposal)
+  const nodes = splitEvenly(whole, count, draft)
+  const measure = (read: (table: ColumnTable) => number) =>
+    new Map([...nodes].map(([node, table]) => [node, read(table)]))
+  const { groupBy } = draft.dataset
+  const listKeys = ({ columns }: ColumnTable) =>
+    (groupBy ?? []).map((name) => ({ cells: [columns.get(name)?.first ?? []] }))
+  const groups = groupBy && measure((table) => countGroups(listKeys(table))[0] ?? 0)
+  return { nodes, proposal: { ...proposal, rows: measure(({ rows }) => rows), groups } }
 }

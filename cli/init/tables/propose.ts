@@ -1,61 +1,68 @@
 // Brings the files' cells into the form that the model gets, by filters, conversions and tags, and proposes manifests for that.
 import { convertCells } from '#data-readers/cells/convert.ts'
-import { toLooseName } from '#data-readers/table/match-columns.ts'
-import { describeBuiltIn } from '../model/describe-built-in.ts'
-import type { Proposal } from '../proposal.ts'
-import { type Request, type Settings, withSettings } from '../settings.ts'
-import { filterRows, markKept } from '../files/filter-rows.ts'
-import { describeLongTable, findLongColumns, type LongColumns, sortByTag } from './long-table.ts'
-import type { Signature } from '../columns/match-model.ts'
-import { listNames, type Profile, profileColumns } from '../columns/profile.ts'
-import { proposeForTables, type Tables } from '../columns/propose.ts'
-import { proposeQuality, QUALITY_NAME } from '../columns/quality.ts'
 import type { ColumnTable } from '#data-readers/cells/table.ts'
 import { withoutUnits } from '#data-readers/cells/units.ts'
-import { withMadeUpLabel } from '../columns/made-up-label.ts'
+import { toLooseName } from '#data-readers/table/match-columns.ts'
+import type { Signature } from '../columns/match-model.ts'
+import { listNames, type Profile, profileColumns, type RowProfile } from '../columns/profile.ts'
+import { proposeForColumns } from '../columns/propose.ts'
+import { proposeQuality, QUALITY_NAME } from '../columns/quality.ts'
+import { type ProfiledSource, profileTables, type Tables } from '../columns/source.ts'
+import type { Target } from '../columns/target.ts'
+import { note, type Remark, set, warn } from '../decisions.ts'
+import { filterRows, markKept } from '../files/filter-rows.ts'
+import { extend, type Proposal, type Step } from '../proposal.ts'
+import { applySettings, type Request, type Settings } from '../settings.ts'
+import { describeLongTable, findLongColumns, type LongColumns, sortByTag } from './long-table.ts'
 
-const profile = ({ nodes, test }: Tables): Profile[] => profileColumns([...nodes.values()], test)
+interface Goal {
+  /** The signature of the user's model. */
+  readonly model?: Signature | undefined
+  readonly target?: Target | undefined
+}
+
+const profile = ({ nodes, test }: Tables): RowProfile[] => profileColumns([...nodes.values()], test)
 
 function mapTables(data: Tables, change: (table: ColumnTable) => ColumnTable): Tables {
   const nodes = new Map([...data.nodes].map(([node, table]) => [node, change(table)]))
   return { ...data, nodes, test: data.test && change(data.test) }
 }
 
-export function proposeForFiles(data: Tables, request: Request, model: Signature | undefined): Proposal {
+export function proposeForFiles(data: Tables, request: Request, { model, target }: Goal = {}): Proposal {
+  const { given } = request
   const columns = isPlain(data, request) ? [] : profile(data)
-  const long = findLongColumns(columns, request.label, request.given.settings)
+  const long = findLongColumns(columns, request.label, given.settings)
   const quality = findQuality(columns, long, request)
-  const guessed: Settings = quality?.where ? { where: quality.where } : {}
-  const flags = {
-    ...request,
-    given: { ...request.given, settings: { ...guessed, ...request.given.settings } },
-  }
-  const proposal = long
-    ? proposeForLongTable(data, { ...long, columns }, flags, model)
-    : proposeForColumns(
-        mapTables(data, (table) => filterRows(table, flags.given.settings)),
-        flags,
-        model,
-      )
-  const warnings = [...(quality ? [quality.warning] : []), ...proposal.warnings]
-  const header = data.location.csv?.header && !request.given.settings.csv?.header
-  const note = 'the header has two rows, so csv.header names the columns by their position; check it'
-  return withSettings(
-    {
-      ...proposal,
-      warnings,
-      notes: [...(header ? [note] : []), ...noteFiltered(data, request.given.settings), ...proposal.notes],
-    },
-    { settings: guessed, removed: [] },
+  const settings = { ...(quality?.where && { where: quality.where }), ...given.settings }
+  const flags = { ...request, given: { ...given, settings } }
+  const { source, step } = long
+    ? profileLongTable(data, { ...long, columns }, flags)
+    : {
+        source: profileTables(
+          mapTables(data, (table) => convertCells(filterRows(table, settings), settings)),
+        ),
+        step: () => [],
+      }
+  const header = 'the header has two rows, so csv.header names the columns by their position'
+  const decisions = [
+    ...(data.location.csv?.header && !given.settings.csv?.header
+      ? [note('files', header, { flag: 'check it' })]
+      : []),
+    ...noteFiltered(data, given.settings),
+    ...(quality ? [warn('quality', quality.warning)] : []),
+    ...source.decisions,
+  ]
+  return extend(proposeForColumns({ ...source, target, decisions }, flags, model), step, ({ dataset }) =>
+    applySettings(dataset, flags.given),
   )
 }
 
-function noteFiltered({ nodes, test }: Tables, settings: Settings): string[] {
-  const describe = (tables: readonly ColumnTable[], rows: string): string[] => {
+function noteFiltered({ nodes, test }: Tables, settings: Settings): Remark[] {
+  const describe = (tables: readonly ColumnTable[], rows: string): Remark[] => {
     const marks = tables.flatMap((table) => markKept(table, settings) ?? [])
     const count = marks.filter((isKept) => !isKept).length
     return marks.length > 0
-      ? [`where leaves out ${count} of the ${marks.length} ${rows} that were examined`]
+      ? [note('where', `where leaves out ${count} of the ${marks.length} ${rows} that were examined`)]
       : []
   }
   return [...describe([...nodes.values()], 'rows'), ...describe(test ? [test] : [], 'rows of the test set')]
@@ -83,33 +90,31 @@ function findQuality(
   )
 }
 
-export const convertTables = (data: Tables, { given }: Request): Tables =>
-  mapTables(data, (table) => convertCells(table, given.settings))
-
-export function proposeForColumns(data: Tables, flags: Request, model: Signature | undefined): Proposal {
-  const converted = convertTables(data, flags)
-  const proposal = flags.isLabelMadeUp
-    ? withMadeUpLabel(converted, flags, (tables, request) => proposeForTables(tables, request, model))
-    : proposeForTables(converted, flags, model)
-  return model ? proposal : describeBuiltIn(proposal, converted.nodes.values())
-}
-
-function proposeForLongTable(
+/** Returns a column for each tag, and the step that tells nodes how to make rows of them. */
+function profileLongTable(
   data: Tables,
-  { columns, ...long }: LongColumns & { readonly columns: readonly Profile[] },
+  { columns, ...long }: LongColumns & { readonly columns: readonly RowProfile[] },
   flags: Request,
-  model: Signature | undefined,
-): Proposal {
+): { source: ProfiledSource; step: Step } {
   const { settings } = flags.given
   const wide = mapTables(data, (table) => withoutUnits(sortByTag(table, long, settings)))
-  const tags = profile(wide).filter(({ values }) => values.size > 1)
-  const { order, fields, note } = describeLongTable(columns, long, {
-    ...flags,
-    settings,
-    tags: listNames(tags),
-  })
-  const proposal = proposeForColumns({ ...wide, order }, flags, model)
-  // The gaps between readings say nothing about those between steps.
-  for (const { window } of proposal.model.fields.inputs ?? []) delete window?.maximumGapSeconds
-  return withSettings({ ...proposal, notes: [note, ...proposal.notes] }, { settings: fields, removed: [] })
+  const tags = listNames(profile(wide).filter(({ values }) => values.size > 1))
+  const { order, fields, remark } = describeLongTable(columns, long, { ...flags, settings, tags })
+  const source = profileTables(mapTables(wide, (table) => convertCells(table, settings)))
+  const withoutRows = ({ cells: _cells, testCells: _testCells, ...column }: RowProfile): Profile => column
+  return {
+    source: {
+      ...source,
+      order,
+      columns: source.columns.map(withoutRows),
+      decisions: [remark, ...source.decisions],
+    },
+    step: ({ dataset, model: { inputs = [] } }) => [
+      ...applySettings(dataset, { settings: fields, removed: [] }),
+      // The gaps between readings say nothing about those between steps.
+      ...inputs.flatMap(({ window }, at) =>
+        window ? set(`model.inputs.${at}.window.maximumGapSeconds`, undefined) : [],
+      ),
+    ],
+  }
 }

@@ -1,12 +1,13 @@
 // Splits one table among nodes.
+import { type ColumnTable, selectRows, shuffle } from '#data-readers/cells/table.ts'
 import { isMissing } from '#data-readers/table/missing.ts'
 import { parseTimeOfDay } from '#data-readers/time/parse-time.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
-import type { DatasetFields, Proposal } from '../proposal.ts'
-import { toNodeNames } from '../sources.ts'
 import { createParser } from '../columns/profile.ts'
-import { selectRows, shuffle, type ColumnTable } from '#data-readers/cells/table.ts'
 import { findColumn } from '../columns/target.ts'
+import type { DatasetFields } from '../decisions.ts'
+import type { Draft } from '../proposal.ts'
+import { toNodeNames } from '../sources.ts'
 
 const MAX_NODES = 100
 
@@ -39,12 +40,11 @@ export function splitByColumn(
 export function splitEvenly(
   table: ColumnTable,
   count: number,
-  { dataset, model }: Proposal,
+  { dataset, model }: Draft,
 ): Map<string, ColumnTable> {
-  const keys = (dataset.fields.groupBy ?? []).map((name) => table.columns.get(name)?.first ?? [])
-  const isSeries =
-    dataset.fields.longForm !== undefined || model.fields.inputs?.some(({ window }) => window) === true
-  const rows = sortByTime(table, isSeries ? dataset.fields.time : undefined)
+  const keys = (dataset.groupBy ?? []).map((name) => table.columns.get(name)?.first ?? [])
+  const isSeries = dataset.longForm !== undefined || model.inputs?.some(({ window }) => window) === true
+  const rows = sortByTime(table, isSeries ? dataset.time : undefined)
   const groups = [...Map.groupBy(rows, (row) => keys.map((cells) => cells[row]).join('\0')).values()]
   const owners = new Uint32Array(table.rows)
   const hasGroups = keys.length > 0 && groups.length >= count

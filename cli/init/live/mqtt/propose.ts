@@ -6,16 +6,16 @@ import { matchesFilter, parseTopicTemplate } from '#edge-agent/collector/topic.t
 import { formatCounts } from '#federation/wire/reports/data-report.ts'
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
 import { formatClauses } from '#util/text/shorten.ts'
-import type { SensorFields } from '../../proposal.ts'
+import { formatCells } from '../../columns/profile.ts'
+import type { SensorFields } from '../../decisions.ts'
 import type { Request } from '../../settings.ts'
 import { toName } from '../../sources.ts'
-import { formatCells } from '../../columns/profile.ts'
-import { type ProposedSensor, ONLY_NODE, toCollectorSensor, toStoredNumber } from '../sensor.ts'
+import { ONLY_NODE, type ProposedSensor, toCollectorSensor, toStoredNumber } from '../sensor.ts'
 import { DEVICE_NAME, expandTopic, findLayout, type Layout } from './devices.ts'
 import { type Observation, proposeFields } from './fields.ts'
+import { type DecodedReading, decodeReadings, VALUE_KEYS } from './readings.ts'
 import type { Recording } from './record.ts'
 import { findClock, findQuality, groupByPath, type Values } from './roles.ts'
-import { decodeReadings, type DecodedReading, VALUE_KEYS } from './readings.ts'
 
 type Sensor = Omit<SensorFields, 'name'>
 

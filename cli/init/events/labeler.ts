@@ -1,17 +1,24 @@
 // Prepares files of readings whose label comes from the log of `--events`.
-import type { Proposal } from '../proposal.ts'
-import type { Request } from '../settings.ts'
 import { profileColumns } from '../columns/profile.ts'
-import type { Tables } from '../columns/propose.ts'
+import type { Tables } from '../columns/source.ts'
 import { findColumn } from '../columns/target.ts'
+import type { Labeler } from '../prepared.ts'
+import type { Step } from '../proposal.ts'
+import type { Request } from '../settings.ts'
 import { type EventLog, matchMachines, mayNameMachines } from './log.ts'
-import { hasOffset, withEvents } from './propose.ts'
+import { hasOffset, linkLog, proposeEvents, toEventTarget } from './propose.ts'
 
-export function proposeWithEvents(
-  { name, log, data }: { readonly name: string; readonly log: EventLog; readonly data: Tables },
+export const toLabeler = (name: string, log: EventLog): Labeler => ({
+  plan: (data, request) => plan(name, log, data, request),
+  link: (dirs) => linkLog(log, dirs),
+})
+
+function plan(
+  name: string,
+  log: EventLog,
+  data: Tables,
   { group, ...request }: Request,
-  propose: (request: Request) => Proposal,
-): Proposal {
+): ReturnType<Labeler['plan']> {
   const { settings } = request.given
   const columns = profileColumns([...data.nodes.values()])
   const named = group ?? settings.groupBy?.[0]
@@ -23,9 +30,10 @@ export function proposeWithEvents(
   // With both a time and groups, the newest rows are held out.
   const given = { ...request.given, settings: { time: {}, groupBy: [machines.readings.name], ...settings } }
   const ignore = [...(request.ignore ?? []), ...(request.splitBy === undefined ? [] : [request.splitBy])]
-  const proposal = propose({ ...request, given, ignore, isLabelMadeUp: true })
-  const { time } = proposal.dataset.fields
-  const [first] = columns.find((column) => column.name === time?.column)?.values.keys() ?? []
-  const timeZone = time?.timeZone ?? (hasOffset(first) ? undefined : 'UTC')
-  return withEvents(proposal, name, log, { machines: machines.log.name, timeZone })
+  const step: Step = ({ dataset: { time } }) => {
+    const [first] = columns.find((column) => column.name === time?.column)?.values.keys() ?? []
+    const timeZone = time?.timeZone ?? (hasOffset(first) ? undefined : 'UTC')
+    return proposeEvents(name, log, { machines: machines.log.name, timeZone })
+  }
+  return { request: { ...request, given, ignore }, target: toEventTarget(name, log), step }
 }

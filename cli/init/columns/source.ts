@@ -1,0 +1,67 @@
+// What the decisions about columns need to know of a source.
+import type { ColumnTable } from '#data-readers/cells/table.ts'
+import { sumBy } from '#util/sum.ts'
+import { formatList } from '#util/text/shorten.ts'
+import { type DatasetFields, type Decision, note, type Remark, setFields, warn } from '../decisions.ts'
+import type { Order } from './order.ts'
+import { type Profile, profileColumns, type RowProfile } from './profile.ts'
+import type { Target } from './target.ts'
+
+export interface ProfiledSource {
+  /** The number of rows of each node. */
+  readonly nodes: ReadonlyMap<string, number>
+  /** They have cells only if the source has rows. */
+  readonly columns: readonly Profile[]
+  /** A source without rows must bring its order. */
+  readonly order?: Order | undefined
+  /** Set if no column decides what is learned, as when the label comes from a log. */
+  readonly target?: Target | undefined
+  /** The rows that the profiles cover, with those of the test set. */
+  readonly examinedRows: number
+  /** Whether the profiles may omit missing values. */
+  readonly mayLack: boolean
+  /** Says how a node can replace the values of a column. */
+  readonly adviseMapping?: (column: string) => string
+  /** What reading the source has decided. */
+  readonly decisions: readonly Decision[]
+}
+
+export interface RowSource extends ProfiledSource {
+  readonly columns: readonly RowProfile[]
+}
+
+export interface Tables {
+  readonly nodes: ReadonlyMap<string, ColumnTable>
+  readonly test?: ColumnTable | undefined
+  /** The settings with which nodes find the cells. */
+  readonly location: DatasetFields
+}
+
+const MAX_NAMES = 10
+
+export function profileTables(data: Tables): RowSource {
+  const tables = [...data.nodes.values(), ...(data.test ? [data.test] : [])]
+  return {
+    nodes: new Map([...data.nodes].map(([name, { rows }]) => [name, rows])),
+    columns: profileColumns([...data.nodes.values()], data.test),
+    examinedRows: sumBy(tables, ({ rows }) => rows),
+    mayLack: tables.some(({ isPartial }) => isPartial),
+    decisions: [
+      ...setFields('dataset', data.location),
+      ...tables.flatMap(({ notes = [] }) => notes.map((text) => note('files', text))),
+      ...warnOfPartialReads(data),
+    ],
+  }
+}
+
+function warnOfPartialReads({ nodes, test }: Tables): Remark[] {
+  const all = [...nodes, ['the test set', test] as const]
+  const partial = all.flatMap(([name, table]) => (table?.isPartial ? `${table.rows} of ${name}` : []))
+  if (partial.length === 0) return []
+  return [
+    warn('files', `only the first rows were read (${formatList(partial, MAX_NAMES)})`, {
+      choice: 'a category or class may be missing',
+      flag: 'tributary check reads the rest, and warns of signs of wrong data',
+    }),
+  ]
+}

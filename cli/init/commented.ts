@@ -1,0 +1,7 @@
+// A manifest's fields with their comments.
+
+export interface Commented<Fields> {
+  readonly fields: Fields
+  /** By the path of the field, such as `training.loss` or `inputs.0.columns.2`. */
+  readonly comments: Readonly<Record<string, string>>
+}

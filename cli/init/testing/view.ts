@@ -1,0 +1,22 @@
+// Shows a proposal as the user gets it.
+import type { Signature } from '../columns/match-model.ts'
+import { proposeForColumns } from '../columns/propose.ts'
+import { profileTables, type Tables } from '../columns/source.ts'
+import type { TargetFlags } from '../columns/target.ts'
+import { formatRemarks } from '../decisions.ts'
+import { type Draft, type Proposal, toDraft } from '../proposal.ts'
+
+export function view(proposal: Proposal): Draft & { notes: string[]; warnings: string[] } {
+  const { decisions } = proposal
+  return {
+    ...toDraft(proposal),
+    notes: formatRemarks(decisions, 'note'),
+    warnings: formatRemarks(decisions, 'warning'),
+  }
+}
+
+export const proposeForTables = (
+  data: Tables,
+  flags: TargetFlags,
+  model?: Signature,
+): ReturnType<typeof view> => view(proposeForColumns(profileTables(data), flags, model))
