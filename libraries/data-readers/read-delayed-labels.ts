@@ -31,6 +31,7 @@ export interface LogMatches {
   /** See DelayedLabels. */
   readonly found: ReadonlySet<number>
   readonly beginsLate: () => boolean
+  readonly countUncovered: () => number
   /** The log's devices that have no readings, and those that have some. */
   readonly unknown: readonly string[]
   readonly known: readonly string[]
@@ -100,6 +101,7 @@ export async function readDelayedLabels(
       unusable: countUnusable(rows),
       found: labels.found,
       beginsLate: () => labels.beginsLate,
+      countUncovered: () => labels.uncovered,
       unknown: listNames(false),
       known: listNames(true),
     },

@@ -8,7 +8,10 @@ import { waitForReadings, type Gate } from './campaign-gate.ts'
 import { NodeReadings } from './readings.ts'
 
 /** Returns the printed lines and the virtual seconds that the campaign waited. */
-async function wait(enoughAtSeconds: Readonly<Record<string, number>>) {
+async function wait(
+  enoughAtSeconds: Readonly<Record<string, number>>,
+  getState = (_nowMs: number) => '3 samples',
+) {
   let nowMs = 0
   const after: Clock['after'] = (delayMs, callback) => {
     nowMs += delayMs
@@ -20,7 +23,10 @@ async function wait(enoughAtSeconds: Readonly<Record<string, number>>) {
       const each = {
         isEnough: false,
         state: '3 samples',
-        update: async () => void (each.isEnough = nowMs >= seconds * 1000),
+        update: async () => {
+          each.isEnough = nowMs >= seconds * 1000
+          each.state = getState(nowMs)
+        },
       }
       return [node, each]
     }),
@@ -60,6 +66,11 @@ it.each([
   expect([result.seconds, result.lines.at(-1)]).toEqual([seconds, last])
 })
 
+it('prints changing counts less and less often', async () => {
+  const { lines } = await wait({ a: 400 }, (nowMs) => String(nowMs / 1000))
+  expect(lines.map((line) => Number(line.split(' ').at(-1)))).toEqual([0, 10, 30, 70, 150, 270, 390])
+})
+
 it.each([
   { end: 'a recent row', rowMs: 1_000_000, laterMs: 0 },
   { end: 'a pause', rowMs: 2, laterMs: 10_000 },
@@ -73,7 +84,7 @@ it.each([
     stepSeconds: undefined,
     minSamples: 5,
     activity: { lastMs: 0 },
-    countSamples: async () => 5,
+    countSamples: async () => ({ samples: 5, text: '5 samples' }),
     now: () => nowMs,
   })
   await readings.update()

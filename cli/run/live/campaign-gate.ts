@@ -2,26 +2,17 @@
 // attempts, or its rounds and survey, on the first few rows.
 import { join } from 'node:path'
 import { getProfileDir, READINGS_DIR } from '#crds/device-profile/readings.ts'
-import { readTable } from '#data-readers/read.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import type { Clock } from '#util/clock.ts'
 import { sleepUnlessAborted } from '#util/sleep.ts'
 import { formatList } from '#util/text/shorten.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
-import type { Candidate } from '#operator/federated-round/participants/participants.ts'
 import { getCandidates } from '#simulation/candidates.ts'
-import {
-  getReport,
-  hasFiles,
-  readSharedData,
-  readSharedTable,
-  toConfiguration,
-} from '#simulation/fleet/tables.ts'
+import { hasFiles } from '#simulation/fleet/tables.ts'
 import type { LivePlan } from './plan.ts'
 import { NodeReadings } from './readings.ts'
-import { countHeldOut } from '#data-readers/split.ts'
-import { splitAtTime } from '#data-readers/windows/time-split.ts'
+import { countUpTo, countWithEvents } from './sample-count.ts'
 
 type Round = CampaignFolder['rounds'][number]
 type Readings = Pick<NodeReadings, 'update' | 'isEnough' | 'state'>
@@ -42,11 +33,11 @@ export interface GateOptions {
 }
 
 const POLL_MS = 1_000
-const PRINT_MS = 10_000
+/** The counts change with every reading, so the pause between two lines doubles from the first to the longest. */
+const PRINT_MS = { first: 10_000, longest: 120_000 }
 /** How long a quorum waits for the other nodes. */
 const STRAGGLER_MS = 30_000
 const MAX_LISTED = 4
-const FIRST_ROWS = 2_000
 
 /** `devices` has a directory for each node. */
 export function listGates(
@@ -67,7 +58,7 @@ export function listGates(
       const file = join(getDiskDir(devices, node), dataset.hostPath)
       const countSamples = (lastRow: number) =>
         dataset.labelsFrom?.table && !hasFiles(dataset)
-          ? countWithEvents(file, dataset, round)
+          ? countWithEvents(file, dataset, round.spec.evaluation.holdoutFraction)
           : countUpTo(file, dataset, { lastRow, minSamples })
       const { stepSeconds } = sensor
       readings.set(
@@ -77,33 +68,6 @@ export function listGates(
     }
     return readings.size > 0 ? [{ round, readings, others: candidates.size - readings.size }] : []
   })
-}
-
-/** Stops early if the first rows are enough, because reading delays the broker and the hub in this process. */
-async function countUpTo(
-  file: string,
-  dataset: Candidate['dataset'],
-  { lastRow, minSamples }: { lastRow: number; minSamples: number },
-): Promise<number> {
-  if (lastRow > FIRST_ROWS && !hasFiles(dataset)) {
-    const options = { ...toConfiguration(file, dataset), ends: { rows: FIRST_ROWS } }
-    const first = await readTable(file, dataset.labelColumns, options).catch(() => undefined)
-    if (first && first.rows >= minSamples) return first.rows
-  }
-  return getReport(await readSharedData([file], dataset)).samples
-}
-
-/** Events are rare, and samples that wait for their label into the held-out period are not trained on. */
-async function countWithEvents(
-  file: string,
-  dataset: Candidate['dataset'],
-  { spec }: Round,
-): Promise<number> {
-  const { rows, labels, spans = new Float64Array() } = await readSharedTable(file, dataset)
-  const { training, heldOut } = splitAtTime(spans, countHeldOut(rows, spec.evaluation.holdoutFraction))
-  if (new Set(Array.from(training, (sample) => labels[sample])).size > 1)
-    return training.length + heldOut.length
-  throw new Error(`${rows} samples, but those before the held-out period do not differ in their label yet`)
 }
 
 /** Resolves when the campaign should start, or when the signal aborts. */
@@ -116,7 +80,8 @@ export async function waitForReadings(
   const print = (text: string): void => options.print(sanitize(`${round.metadata.name} ${text}`))
   const deadlineMs = clock.monotonic() + startDeadlineSeconds * 1000
   let quorumMs = Infinity
-  let printed = { text: '', atMs: -Infinity }
+  let printed = { text: '', nextMs: -Infinity }
+  let pauseMs = PRINT_MS.first
   while (!signal.aborted) {
     for (const each of readings.values()) await each.update()
     const lacking = [...readings].filter(([, { isEnough }]) => !isEnough)
@@ -130,8 +95,9 @@ export async function waitForReadings(
       print(`starts, because ${cause}; ${text}`)
       return
     }
-    if (text !== printed.text && nowMs - printed.atMs >= PRINT_MS) {
-      printed = { text, atMs: nowMs }
+    if (text !== printed.text && nowMs >= printed.nextMs) {
+      printed = { text, nextMs: nowMs + pauseMs }
+      pauseMs = Math.min(2 * pauseMs, PRINT_MS.longest)
       print(`waits for ${minSamples} samples on each node (--min-samples); ${text}`)
     }
     await sleepUnlessAborted(POLL_MS, signal, clock)

@@ -3,6 +3,7 @@
 import { DatabaseSync } from 'node:sqlite'
 import { DatasetFailure } from '#data-readers/dataset-failure.ts'
 import { getErrorMessage } from '#util/errors.ts'
+import type { SampleCount } from './sample-count.ts'
 
 export interface ReadingsOptions {
   /** The sensor's database. */
@@ -10,7 +11,7 @@ export interface ReadingsOptions {
   readonly stepSeconds: number | undefined
   readonly minSamples: number
   /** Rejects with the reason why the rows make no samples. */
-  readonly countSamples: (lastRow: number) => Promise<number>
+  readonly countSamples: (lastRow: number) => Promise<SampleCount>
   /** When any node last got a row. All share it, because a replay may pause for one node while it sends to another. */
   readonly activity: { lastMs: number }
   readonly now: () => number
@@ -59,8 +60,8 @@ export class NodeReadings {
     const startMs = now()
     this.#countedRow = this.#lastRow
     try {
-      const samples = await countSamples(this.#lastRow)
-      this.state = `${samples} ${samples === 1 ? 'sample' : 'samples'}`
+      const { samples, text } = await countSamples(this.#lastRow)
+      this.state = text
       this.isEnough = samples >= minSamples
     } catch (error) {
       this.state = error instanceof DatasetFailure ? error.problem : getErrorMessage(error)

@@ -93,6 +93,11 @@ export class DelayedLabels {
     return { labels, labelRows, labelTimes }
   }
 
+  /** The samples that lack a label because the log does not cover their wait. Read it after `match`. */
+  get uncovered(): number {
+    return this.#uncovered
+  }
+
   /** Whether the readings have more history without any row than the log has in all. Read it after `match`. */
   get beginsLate(): boolean {
     const { coverage, otherwise, withinMs } = this.#settings

@@ -1,0 +1,79 @@
+// Counts the samples that a node's collected rows make, and says why the other rows make none.
+import type { LogMatches } from '#data-readers/read-delayed-labels.ts'
+import { readTable } from '#data-readers/read.ts'
+import { countHeldOut } from '#data-readers/split.ts'
+import { splitAtTime } from '#data-readers/windows/time-split.ts'
+import { SKIP_REASONS, type SkipReason } from '#federation/wire/reports/skipped.ts'
+import type { Candidate } from '#operator/federated-round/participants/participants.ts'
+import { getReport, hasFiles, readSharedData, toConfiguration } from '#simulation/fleet/tables.ts'
+
+export interface SampleCount {
+  readonly samples: number
+  /** Such as `55 samples (341 rows without a label)`. */
+  readonly text: string
+}
+
+const FIRST_ROWS = 2_000
+/** The commonest causes in live data, and two that only a data set with an event log has. */
+const CAUSES: Readonly<Record<string, string>> = {
+  noLabel: 'without a label',
+  missingLabel: 'without a label',
+  missingValue: 'with a missing input',
+  gap: 'with a gap in the window',
+  uncovered: 'outside the period that the event log covers',
+  beforeHeldOut: 'whose label reaches into the held-out period',
+}
+
+/** Stops early if the first rows are enough, because reading delays the broker and the hub in this process. */
+export async function countUpTo(
+  file: string,
+  dataset: Candidate['dataset'],
+  { lastRow, minSamples }: { lastRow: number; minSamples: number },
+): Promise<SampleCount> {
+  if (lastRow > FIRST_ROWS && !hasFiles(dataset)) {
+    const options = { ...toConfiguration(file, dataset), ends: { rows: FIRST_ROWS } }
+    const first = await readTable(file, dataset.labelColumns, options).catch(() => undefined)
+    if (first && first.rows >= minSamples) return describe(first.rows, {})
+  }
+  const { samples, skipped } = getReport(await readSharedData([file], dataset))
+  return describe(samples, skipped)
+}
+
+/** Events are rare, and samples that wait for their label into the held-out period are not trained on. */
+export async function countWithEvents(
+  file: string,
+  dataset: Candidate['dataset'],
+  holdoutFraction: number,
+): Promise<SampleCount> {
+  const configuration = toConfiguration(file, dataset)
+  let matches: LogMatches | undefined
+  const { rows, labels, spans, skipped } = await readTable(file, dataset.labelColumns, {
+    ...configuration,
+    grows: configuration.reread === 'EachRound',
+    onMatches: (found) => (matches = found),
+  })
+  const { training, heldOut } = splitAtTime(spans ?? new Float64Array(), countHeldOut(rows, holdoutFraction))
+  // The reader counts these samples among those without a label.
+  const uncovered = matches?.countUncovered() ?? 0
+  const causes = { ...skipped, noLabel: (skipped?.noLabel ?? 0) - uncovered, uncovered }
+  const samples = training.length + heldOut.length
+  if (new Set(Array.from(training, (sample) => labels[sample])).size > 1)
+    return describe(samples, { ...causes, beforeHeldOut: rows - samples })
+  const { text } = describe(rows, causes)
+  return {
+    samples: 0,
+    text: `${text}, but those before the held-out period do not differ in their label yet`,
+  }
+}
+
+function describe(samples: number, skipped: Readonly<Record<string, number>>): SampleCount {
+  const causes = Object.entries(skipped)
+    .filter(([, count]) => count > 0)
+    .sort(([, one], [, other]) => other - one)
+    .map(([reason, count]) => {
+      const cause = CAUSES[reason] ?? `skipped as ${reason}: ${SKIP_REASONS[reason as SkipReason].meaning}`
+      return `${count} ${count === 1 ? 'row' : 'rows'} ${cause}`
+    })
+  const text = `${samples} ${samples === 1 ? 'sample' : 'samples'}`
+  return { samples, text: causes.length > 0 ? `${text} (not used: ${causes.join(', ')})` : text }
+}
