@@ -52,6 +52,7 @@ export async function runAndExit(
 
 function watchSignals({ keepReadings }: RunFlags): AbortSignal {
   const interrupted = new AbortController()
+  // A repeated signal ends the process without the orderly stop. `keepReadings` delays that until it has saved.
   for (const name of ['SIGINT', 'SIGTERM'] as const) {
     process.once(name, () => {
       interrupted.abort(new Error(`received ${name}`))

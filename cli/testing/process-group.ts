@@ -47,7 +47,7 @@ export class ProcessGroup {
     return addresses
   }
 
-  kill(signal: 'SIGHUP' | 'SIGINT' | 'SIGKILL'): void {
+  kill(signal: 'SIGHUP' | 'SIGINT' | 'SIGKILL' | 'SIGTERM'): void {
     this.#leader.kill(signal)
   }
 

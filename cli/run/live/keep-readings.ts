@@ -20,8 +20,9 @@ export interface Store {
 const INTERVAL_MS = 600_000
 /** A copy in several steps would start again whenever the collector writes. */
 const ALL_PAGES = 2 ** 30
+const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 
-/** Saves regularly, and when the result is disposed. A failure leaves the earlier file as it was. */
+/** Saves regularly, when the result is disposed, and before a signal ends the process. A failure leaves the earlier file as it was. */
 export function keepReadings(stores: readonly Store[], print: (line: string) => void): AsyncDisposable {
   const queue = new SerialQueue()
   const saveAll = async (isLast: boolean): Promise<void> => {
@@ -34,12 +35,27 @@ export function keepReadings(stores: readonly Store[], print: (line: string) => 
   const timer = setInterval(() => {
     queue.run(() => saveAll(false)).catch((error: unknown) => print(`error: ${getErrorMessage(error)}`))
   }, INTERVAL_MS)
-  return {
-    [Symbol.asyncDispose]: async () => {
-      clearInterval(timer)
-      await queue.run(() => saveAll(true))
-    },
+  let last: Promise<void> | undefined
+  const saveLast = (): Promise<void> => {
+    clearInterval(timer)
+    return (last ??= queue.run(() => saveAll(true)).finally(stopListening))
   }
+  let isEnding = false
+  const onSignal = (name: NodeJS.Signals): void => {
+    // The run handles the first signal of each kind by stopping in order. Only a repeated one would end the process.
+    if (process.listenerCount(name) > 1 || isEnding) return
+    isEnding = true
+    print('The run ends as soon as the readings are saved.')
+    void saveLast()
+      .catch((error: unknown) => print(`error: the readings were not kept: ${getErrorMessage(error)}`))
+      .finally(() => process.kill(process.pid, name))
+  }
+  const stopListening = (): void => {
+    for (const name of SIGNALS) process.off(name, onSignal)
+  }
+  // This listener must be first, because the run's own is removed when it is called.
+  for (const name of SIGNALS) process.prependListener(name, onSignal)
+  return { [Symbol.asyncDispose]: saveLast }
 }
 
 async function listFiles({ dir, hostPath, dataDir, sensors }: Store): Promise<[string, string][]> {

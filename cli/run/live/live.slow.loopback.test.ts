@@ -144,3 +144,26 @@ it('collects, trains, drives actuators, serves twins, loses a node, and ends its
   await expect.poll(() => [run.alive(), isRunning(pid)]).toEqual([[], false])
   expect([connections, readData(), [...addresses]]).toEqual([0, data, ['0100007F']])
 })
+
+it.each(['SIGINT', 'SIGTERM'] as const)(
+  'keeps the readings when a second %s cuts the stop short',
+  async (signal) => {
+    // The run waits for this program to stop, so the second signal comes before the regular save.
+    const stubborn = `process.on('SIGTERM', () => console.log('stays')); console.log(process.env.MQTT_URL); setInterval(() => {}, 1000)`
+    const programs = [{ name: 'app', command: ['node', '-e', stubborn] }]
+    writeFileSync(join(folder, 'tributary-run.yaml'), JSON.stringify({ programs }))
+    run = start('--allow-programs', '--keep-readings')
+    await printed(/\napp \| .*\n/)
+    const client = await connectAsync(/\napp \| (.*)/.exec(run.output)![1]!, { reconnectPeriod: 0 })
+    await client.publishAsync('/readings/p1', JSON.stringify({ a: 1, b: 1, c: 1, d: 1 }), { qos: 1 })
+    await client.endAsync()
+    await printed('a: 30 samples (not used: 1 row without a label)\n')
+    run.kill(signal)
+    await printed('app | stays')
+    run.kill(signal)
+    expect(await run.ended).toBe(signal)
+    expect(run.output).toContain('Kept 31 rows in ')
+    using database = new DatabaseSync(join(folder, 'data/a/pumps.sqlite'))
+    expect(database.prepare('SELECT count(*) AS rows FROM readings').get()).toEqual({ rows: 31 })
+  },
+)
