@@ -159,7 +159,7 @@ describe('a table', () => {
         ['', '', '', '', 'column "plan" has "gold", which is not one of its categories'],
         ['', '', '', '', 'column "age" is missing'],
       ])
-      expect(summary).toContain('the model filled in missing values: 1 of "calls"')
+      expect(summary).toContain('1 row got a prediction despite a missing value: 1 in "calls"')
       expect(summary).toMatch(
         /Predicted 4 of 6 rows into .*; no prediction for 2: .*column "plan" has "gold"/,
       )
@@ -251,6 +251,33 @@ describe('a table', () => {
     expect(rows[1]?.at(-1)).toContain('has "Bad"')
     expect(summary).not.toContain('taken as written')
     expect((await run(PAIR, file)).summary).toContain('values are taken as written')
+  })
+
+  it('counts the rows that get a prediction despite an empty cell or a new category', async () => {
+    const plan = { name: 'plan', categories: ['basic', 'plus'] }
+    const columns = [
+      { ...plan, optional: true as const },
+      { name: 'p', optional: true as const, substitute: 2 },
+      { name: 'q' },
+    ]
+    const folder = writeFolder(
+      { columns: [{ name: 'plan', whenUnknown: 'Missing' }] },
+      { columns: [plan, ...named('p', 'q')] },
+    )
+    // The last two rows have no prediction, because q is required.
+    const file = write('new.csv', 'plan,p,q\nplus,1,1\n,,1\nplus,,1\ngold,,1\ngold,1,1\nplus,,\ngold,,\n')
+    const { summary } = await run(describeModel(linearModel(4, 1), { columns }), file, { folder })
+    expect(summary.split('\n').filter((line) => line.includes('despite'))).toEqual([
+      'note: 3 rows got a prediction despite a missing value: 3 in "p", 1 in "plan"',
+      'note: 2 rows got a prediction despite a value that is not among the categories: 2 in "plan"',
+    ])
+  })
+
+  it('counts every row whose window has a missing value', async () => {
+    const columns = [{ name: 'p', optional: true as const, substitute: 0 }]
+    const model = describeModel(echo(2), { columns, window: { rows: 2, order: 'RowsFirst' } })
+    const { summary } = await run(model, write('table', 'p,q\n,0\n1,0\n2,0\n,0\n3,0\n4,0\n'))
+    expect(summary).toContain('3 rows got a prediction despite a missing value: 3 in "p"')
   })
 
   it('keeps the order across batches and the files of a directory, even if the first batch has no prediction', async () => {

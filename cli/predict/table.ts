@@ -12,12 +12,12 @@ import { pickRows } from '#data-readers/windows/select.ts'
 import { readSeries } from '#data-readers/windows/series.ts'
 import { cutWindows, type WindowSpec } from '#data-readers/windows/windows.ts'
 import type { ModelDescription } from '#edge-agent/model-server/runtime/messages.ts'
-import { increment } from '#federation/metrics/statistics/statistic.ts'
 import { formatCounts } from '#federation/wire/reports/data-report.ts'
 import { includesSorted } from '#util/binary-search.ts'
 import { product } from '#util/sum.ts'
 import { formatList } from '#util/text/shorten.ts'
 import { formatValueName, listWindowValues } from '#training/data/windows.ts'
+import { describeGaps } from './gaps.ts'
 import { createEncoder, type Samples } from './samples.ts'
 import type { Source } from './settings.ts'
 import { type TracedRows, TracedSource } from './traced-source.ts'
@@ -43,8 +43,8 @@ export async function readTableSamples(
     throw new Error(
       `${path}: the model names no columns, and the file's ${featureColumns.length} do not fit its inputs; name the other columns with --keep, or list the inputs' columns in the EdgeModel`,
     )
-  const filled = checkValues(rows, settings, reasons)
-  const { features, starts } = cutSamples(rows, { count, reasons }, settings)
+  checkValues(rows, settings, reasons)
+  const { features, starts, order } = cutSamples(rows, { count, reasons }, settings)
   const names = listWindowValues(featureColumns, window).map(({ column, before }) =>
     settings.window ? formatValueName(column, before) : column,
   )
@@ -57,23 +57,23 @@ export async function readTableSamples(
     featureColumns: names,
     ...measureFeatures(rows, settings),
   }
-  const notes = [...listNotes(rows, settings, filled), ...(source.folder === undefined ? [AS_WRITTEN] : [])]
+  const noun = steps ? 'step' : 'row'
   const kept = steps ? describeSteps(rows, steps) : trace.kept
   return {
     count,
-    noun: steps ? 'step' : 'row',
+    noun,
     kept,
     reasons,
     encode: createEncoder(table, inputs),
-    listNotes: () => notes,
+    listNotes: () => [
+      ...listNotes(rows, settings),
+      ...describeGaps(rows, order, { reasons, noun }, settings),
+      ...(source.folder === undefined ? [AS_WRITTEN] : []),
+    ],
   }
 }
 
-function listNotes(
-  { trace, steps, ...rows }: TracedRows,
-  settings: Settings,
-  filled: readonly string[],
-): string[] {
+function listNotes({ trace, steps, ...rows }: TracedRows, settings: Settings): string[] {
   const { window, time, groupBy, featureColumns } = settings
   const skipped = formatCounts(rows.skipped ?? {})
   const [firstBad] = steps ? trace.reasons.values() : []
@@ -83,7 +83,6 @@ function listNotes(
     firstBad && `rows with unusable values: ${trace.reasons.size}; in the first, ${firstBad}`,
     (window?.rows ?? 1) > 1 && !(time ?? groupBy) && AS_ONE_SERIES,
     !featureColumns && `the model names no columns, so it gets these: ${formatList(rows.featureColumns, 10)}`,
-    filled.length > 0 && `the model filled in missing values: ${formatList(filled, 10)}`,
   ].flatMap((note) => (note ? [note] : []))
 }
 
@@ -113,27 +112,20 @@ function describeAbsent(error: unknown, folder: string | undefined): string | un
   return `it has no column ${lacking}, but ${present}; correct the names, or add --folder if the campaign's data set renames or derives columns, names a sheet or has a long table`
 }
 
-/** Adds a reason for each row that lacks a required value. Returns how many values the model fills in, by column. */
-function checkValues(
-  rows: Rows,
-  { optionalColumns, padding }: Settings,
-  reasons: Map<number, string>,
-): string[] {
+/** Adds a reason for each row that lacks a required value. */
+function checkValues(rows: Rows, { optionalColumns, padding }: Settings, reasons: Map<number, string>): void {
   const { features, numbers } = rows
   const names = toArrayNames(rows.featureColumns, rows.arrays)
   const optional = new Set(optionalColumns)
-  const filled = new Map<string, number>()
   const width = names.length
   for (let at = 0; at < features.length; at++) {
     if (!Number.isNaN(features[at])) continue
     const name = names[at % width] ?? ''
     const row = Math.floor(at / width)
     const number = numbers?.[row] ?? row
-    if (reasons.has(number) || padding?.[name]) continue
-    if (optional.has(name)) increment(filled, name)
-    else reasons.set(number, `column ${quote(name)} is missing`)
+    if (reasons.has(number) || padding?.[name] || optional.has(name)) continue
+    reasons.set(number, `column ${quote(name)} is missing`)
   }
-  return [...filled].map(([name, count]) => `${count} of ${quote(name)}`)
 }
 
 /** Returns the rows in the order of their series, and where each sample starts. Adds a reason for the others. */
@@ -149,7 +141,11 @@ function cutSamples(rows: Rows, { count, reasons }: Pick<Samples, 'count' | 'rea
   if (order) checkWindows({ ...order, rows: order.rows.map(getNumber) }, form, reasons)
   for (let number = starts.indexOf(NO_SAMPLE); number >= 0; number = starts.indexOf(NO_SAMPLE, number + 1))
     if (!reasons.has(number)) reasons.set(number, 'it repeats another row, or its local time is ambiguous')
-  return { starts, features: order ? pickRows(features, rows.rows, order.rows) : features }
+  return {
+    starts,
+    order: order?.rows,
+    features: order ? pickRows(features, rows.rows, order.rows) : features,
+  }
 }
 
 function checkWindows({ rows, times, ends }: RowOrder, form: WindowSpec, reasons: Map<number, string>): void {

@@ -1,11 +1,12 @@
 // Reads a table as a node does, but remembers every row of the files: its kept cells, and why it cannot be used.
-import { combinesRows } from '#data-readers/table/column-rules.ts'
+import { BAD_READING, combinesRows } from '#data-readers/table/column-rules.ts'
 import { describeError } from '#data-readers/table/errors.ts'
 import { KeyColumn } from '#data-readers/table/key-column.ts'
 import type { Limits, TableSettings } from '#data-readers/table/settings.ts'
 import type { Rows } from '#data-readers/table/table.ts'
 import { DataSource, type RawTable, type SourceSettings } from '#data-readers/windows/data-source.ts'
 import { dropRows } from '#data-readers/windows/drop-rows.ts'
+import { listIndices } from '#data-readers/windows/select.ts'
 import { findFirst } from '#util/binary-search.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
 
@@ -15,6 +16,8 @@ interface Trace {
   readonly kept: Map<string, string[]>
   readonly reasons: Map<number, string>
   readonly strays: number[]
+  /** By column: the rows with a value that is not among its categories. Empty if the rows are combined into steps. */
+  readonly unknown: Map<string, Set<number>>
 }
 
 /** A data set may be read several times with other guesses, so each table carries its own trace. */
@@ -60,6 +63,7 @@ export class TracedSource extends DataSource {
       )
     const trace = (this.#trace = this.#createTrace())
     const raw = await super.read(given)
+    if (!hasSteps) traceUnknown(raw.table, given, trace)
     const numbers = sequentialIndices(trace.count)
     const table: TracedRows = {
       ...raw.table,
@@ -103,6 +107,20 @@ export class TracedSource extends DataSource {
   }
 
   #createTrace(): Trace {
-    return { count: 0, kept: new Map(this.#keep.map((name) => [name, []])), reasons: new Map(), strays: [] }
+    const kept = new Map<string, string[]>(this.#keep.map((name) => [name, []]))
+    return { count: 0, kept, reasons: new Map(), strays: [], unknown: new Map() }
+  }
+}
+
+/** Applying the data set's `columns` later makes these cells NaN, like the empty ones. */
+function traceUnknown(
+  { rows, features, featureColumns }: Rows,
+  { featureCategories = {} }: SourceSettings,
+  { unknown }: Trace,
+): void {
+  for (const [column, name] of featureColumns.entries()) {
+    if (!Object.hasOwn(featureCategories, name)) continue
+    const isUnknown = (row: number): boolean => features[row * featureColumns.length + column] === BAD_READING
+    unknown.set(name, new Set(listIndices(rows, isUnknown)))
   }
 }
