@@ -7,6 +7,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { minimalModel, minimalRound, profileWithSensor } from '#crds/testing/manifests.ts'
 import { readFixture } from '#training/tflite/testing/fixtures.ts'
 import { CLI_PROGRAM } from '../testing/entry.ts'
+import { linearModel, generateRows, noise, toCsv, train, writeJob } from '../testing/job-folder.ts'
 
 it('prints a warning in text and JSON output and exits with 0 when a profile is valid but unusable', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'tributary-check-'))
@@ -43,6 +44,24 @@ it("warns if a campaign's local model needs more memory than its pods have", asy
     '5 valid, 0 skipped (other API groups)',
     '',
   ])
+})
+
+it('notes that a wide table is judged by fewer rows, which casts no doubt on the start', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'tributary-check-'))
+  onTestFinished(async () => await rm(folder, { recursive: true }))
+  const names = Array.from({ length: 100 }, (_, at) => `x${at}`)
+  const row = (index: number) =>
+    Object.fromEntries([...names, 'label'].map((name, at) => [name, noise(index, at).toFixed(2)]))
+  writeJob(folder, {
+    model: linearModel(names.length, 1),
+    rounds: { first: train('MeanSquaredError', 0.1) },
+    row,
+    files: { 'data/a/samples.csv': toCsv(generateRows(row, 0, 300)) },
+  })
+  const run = async (...args: string[]) =>
+    (await promisify(execFile)(process.execPath, [CLI_PROGRAM, ...args, folder])).stdout
+  expect(await run('check', '--strict')).toMatch(/note: the table has 101 columns, .*\n.* would start\n$/)
+  expect(await run('data', 'inspect')).toContain('\nnote: the table has 101 columns, ')
 })
 
 it('warns of a model that the hub would reject', async () => {

@@ -117,7 +117,8 @@ function formatVerdict({ wouldStart, command, starting = [], findings }: FolderR
   const subject = `\`${formatCommand(command)}\` would`
   if (!wouldStart)
     return starting.length > 0 ? `${subject} start only ${formatList(starting, 8)}` : `${subject} not start`
-  return `${subject} start${findings.some(({ kind }) => kind === 'Unchecked') ? ', as far as that could be checked' : ''}`
+  const isInDoubt = findings.some(({ kind, onlyAdvice }) => kind === 'Unchecked' && !onlyAdvice)
+  return `${subject} start${isInDoubt ? ', as far as that could be checked' : ''}`
 }
 
 function formatChartValues(values: string | undefined): string {

@@ -35,7 +35,7 @@ export async function inspectFolder(folder: string, flags: InspectFlags): Promis
 }
 
 async function inspectTargets(
-  { targets, notes, suggestion }: Plan,
+  { targets, notes: planned, suggestion }: Plan,
   flags: InspectFlags,
 ): Promise<(Inspection | FilesInspection)[]> {
   const { sheet: path, json } = flags
@@ -53,6 +53,7 @@ async function inspectTargets(
     if (!json) print(`${text}\n`)
   }
   const legend = path === undefined ? undefined : await sheet.write(path)
+  const notes = [...planned, ...new Set([...signs.values()].flatMap((each) => each.listNotes()))]
   const warnings = [
     ...new Set([...signs.values()].flatMap((each) => each.list().map(({ message }) => message))),
   ]

@@ -6,6 +6,8 @@ export type Round = CampaignFolder['rounds'][number]
 export interface StartFinding extends Finding {
   /** Blocker: a campaign cannot start. Advice: it starts anyway. Unchecked: a run may still fail for this cause. */
   readonly kind: 'Blocker' | 'Advice' | 'Unchecked'
+  /** Set if what was not checked could only have given advice, so that it casts no doubt on the start. */
+  readonly onlyAdvice?: true
   /** The reason that the status would show. */
   readonly reason?: string
   /** The nodes that cannot use their data. */

@@ -8,7 +8,14 @@ import { locate } from '#local/folder/finding.ts'
 import { checkMaskingRange } from '#operator/federated-round/masking-range.ts'
 import type { Candidate } from '#operator/federated-round/participants/participants.ts'
 import { type Sign, Signs } from '#simulation/signs/signs.ts'
-import { MEMORY_LIMIT_LOW, type Round, type StartFinding, toAdvice, toBlocker } from './finding.ts'
+import {
+  MEMORY_LIMIT_LOW,
+  type Round,
+  type StartFinding,
+  toAdvice,
+  toBlocker,
+  toUnchecked,
+} from './finding.ts'
 import type { NodeData } from './read-data.ts'
 
 export interface Judgment {
@@ -63,8 +70,12 @@ export class DataJudge {
   finish(): StartFinding[] {
     const signs = this.#signs.list()
     const advice = signs.map(({ message }) => toAdvice(locate(this.#round, 'spec.dataset', message)))
+    const notes = this.#signs.listNotes().map((note): StartFinding => ({
+      ...toUnchecked(locate(this.#round, 'spec.dataset', note)),
+      onlyAdvice: true,
+    }))
     this.#onJudged({ samples: this.#samples, groups: this.#groups, signs })
-    return [...this.#judgeMemory(), ...this.#judgeLosses(), ...this.#judgeMaskingRange(), ...advice]
+    return [...this.#judgeMemory(), ...this.#judgeLosses(), ...this.#judgeMaskingRange(), ...advice, ...notes]
   }
 
   #judgeMaskingRange(): StartFinding[] {

@@ -61,9 +61,11 @@ function predictsAlone(input: Input, { labels, hasClasses }: Examples): boolean 
   )
 }
 
-const countErrors = (labels: readonly number[], rows: readonly number[]): number =>
-  rows.length -
-  Math.max(0, ...Array.from(Map.groupBy(rows, (row) => labels[row]).values(), ({ length }) => length))
+function countErrors(labels: readonly number[], rows: readonly number[]): number {
+  const counts = new Map<number | undefined, number>()
+  for (const row of rows) counts.set(labels[row], (counts.get(labels[row]) ?? 0) + 1)
+  return rows.length - Math.max(0, ...counts.values())
+}
 
 /**
  * Takes away the rows that have one class wherever a column has, or lacks, its usual value. Thresholds are not tried,

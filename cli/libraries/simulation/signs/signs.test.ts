@@ -21,7 +21,7 @@ const toDate = (order: number[], mark: string) => (row: number) =>
   `${order.map((at) => hour(row).slice(2, 10).split('-')[at]).join(mark)} ${hour(row).slice(11, 16)}`
 
 /** The inputs are all columns but the time t and the label y. */
-async function listSigns(given: Record<string, Make>, settings: object = {}, rows = ROWS): Promise<string[]> {
+async function judge(given: Record<string, Make>, settings: object = {}, rows = ROWS): Promise<Signs> {
   const columns = Object.entries({ a: noise(0), y: noise(1), ...given })
   const lines = Array.from({ length: rows }, (_, row) => columns.map(([, make]) => make(row)).join())
   const featureColumns = columns.map(([name]) => name).filter((name) => name !== 't' && name !== 'y')
@@ -40,8 +40,11 @@ async function listSigns(given: Record<string, Make>, settings: object = {}, row
   const samples = await readDataset({ ...toConfiguration(path, dataset), onRows: (found) => (read = found) })
   const signs = new Signs(1)
   signs.add({ node: 'north', dataset, rows: read as Rows, samples })
-  return signs.list().map(({ message }) => message)
+  return signs
 }
+
+const toMessages = (signs: Signs): string[] => signs.list().map(({ message }) => message)
+const listSigns = async (...args: Parameters<typeof judge>) => toMessages(await judge(...args))
 
 const total = (rows: number[]): number => rows.reduce((sum, row) => sum + 1 + noise(2)(row), 0)
 const range = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, at) => from + at)
@@ -226,4 +229,31 @@ it.each<[string, Record<string, Make>, object, (string | undefined)?, number?]>(
 it.each([[[-9, -8]], [[999, 998]]])('finds the neighboring markers %j', async (markers) => {
   const signs = await listSigns({ b: (row) => markers[row % 9] ?? 18 + (row % 60) })
   expect(signs).toEqual(markers.map((marker) => expect.stringContaining(`: ${marker} recurs`) as string))
+})
+
+const addNoise = (count: number): Record<string, Make> =>
+  Object.fromEntries(range(0, count).map((at) => [`n${at}`, (row) => noise(2)(row + 251 * at).toFixed(3)]))
+
+it.each([
+  { columns: 25, limit: undefined },
+  { columns: 50, limit: 1000 },
+  { columns: 120, limit: 500 },
+])(
+  'finds a marker and a rare leak among $columns columns, and tells of a limit of $limit rows',
+  async ({ columns, limit }) => {
+    const isRare = (row: number): number => Number(row % 100 === 0)
+    const a = (row: number): number => (row % 20 === 1 ? -999 : noise(0)(row))
+    const signs = await judge({ a, y: isRare, b: isRare, ...addNoise(columns - 3) }, CLASSES, 2100)
+    expect(toMessages(signs)).toEqual([
+      expect.stringContaining('-999 recurs in column "a"'),
+      expect.stringContaining('"b" alone predicts'),
+    ])
+    expect(signs.listNotes()).toEqual(
+      limit ? [expect.stringContaining(`limited to ${limit} random rows`)] : [],
+    )
+  },
+)
+
+it('has no note for a wide table whose rows are all judged', async () => {
+  expect((await judge(addNoise(100), {}, 400)).listNotes()).toEqual([])
 })

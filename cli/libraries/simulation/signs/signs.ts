@@ -20,18 +20,23 @@ export interface Sign {
 /** The columns of a node are judged by this many rows, and leaks by this many of all nodes. */
 const MAX_ROWS = 2000
 const MIN_ROWS = 20
+/** Time and memory grow with the cells, so a table with more than 25 columns is judged by fewer rows. */
+const MAX_CELLS = 50_000
+/** With fewer rows, a marker in 1 % of them would be missed. */
+const MIN_WIDE_ROWS = 500
 
 /** Keeps only a few rows of each node, so that one table at a time is in memory. */
 export class Signs {
-  readonly #share: number
+  readonly #nodes: number
   /** The nodes that have each sign. */
   readonly #found = new Map<string, { nodes: string[]; doubtsCount: boolean }>()
   readonly #distant = new DistantNodes<string>()
-  readonly #examples: { readonly label: number; readonly inputs: ReadonlyMap<string, number> }[] = []
+  readonly #examples = { labels: [] as number[], inputs: new Map<string, number[]>() }
   #columns: readonly Omit<Column, 'get'>[] = []
+  #limitNote: string | undefined
 
   constructor(nodes: number) {
-    this.#share = Math.ceil(MAX_ROWS / nodes)
+    this.#nodes = nodes
   }
 
   add(table: NodeTable): void {
@@ -40,6 +45,11 @@ export class Signs {
     const all = listColumns(table)
     const columns = [...new Map(all.map((column) => [column.title, column])).values()]
     const order = new Random(0).permute(rows.rows)
+    const limit = Math.min(MAX_ROWS, Math.max(MIN_WIDE_ROWS, Math.floor(MAX_CELLS / columns.length)))
+    const share = Math.ceil(limit / this.#nodes)
+    const seeksLeaks = !dataset.window && dataset.ahead === undefined
+    if (limit < MAX_ROWS && rows.rows > (seeksLeaks ? share : limit))
+      this.#limitNote = `the table has ${columns.length} columns, so the search for signs of wrong data was limited to ${limit} random rows of each node${seeksLeaks ? `, and to ${share} for columns that give the label away` : ''}`
     const numbers = columns.filter(({ hasClasses }) => !hasClasses)
     const sums = new Map(numbers.map(({ title, get }) => [title, findSums(rows.rows, get)]))
     // A few huge rows would make any column seem to predict the label.
@@ -47,14 +57,20 @@ export class Signs {
     this.#note(node, [...listCountSigns(table), ...listTimeSigns(table)], true)
     this.#note(
       node,
-      [...describeSums(sums), ...this.#judgeColumns(node, columns, order.subarray(0, MAX_ROWS))],
+      [...describeSums(sums), ...this.#judgeColumns(node, columns, order.subarray(0, limit))],
       false,
     )
-    if (!dataset.window && dataset.ahead === undefined)
+    if (seeksLeaks)
       this.#keepExamples(
         all,
         order.filter((row) => !totals.has(row)),
+        share,
       )
+  }
+
+  /** Says what the table's width kept the signs from looking at. That is no sign itself. */
+  listNotes(): string[] {
+    return this.#limitNote === undefined ? [] : [this.#limitNote]
   }
 
   list(): Sign[] {
@@ -77,9 +93,7 @@ export class Signs {
     const sparse: string[] = []
     const markers = new Map<number, string[]>()
     for (const { title, isLabel, hasClasses, get } of columns) {
-      const values = Float32Array.from(rows, get)
-        .filter((value) => !Number.isNaN(value))
-        .sort()
+      const values = sortValues(rows, get)
       if (!isLabel && values.length < rows.length / 2) sparse.push(title)
       if (hasClasses || values.length < MIN_ROWS) continue
       for (const marker of findMarkers(values)) markers.set(marker, [...(markers.get(marker) ?? []), title])
@@ -97,7 +111,7 @@ export class Signs {
   }
 
   /** Each class gets the same room, so that a rare one keeps its rows. */
-  #keepExamples(columns: readonly Column[], order: Uint32Array): void {
+  #keepExamples(columns: readonly Column[], order: Uint32Array, share: number): void {
     const [label, other] = columns.filter(({ isLabel }) => isLabel)
     if (!label || other) return
     const inputs = columns.filter(({ isLabel }) => !isLabel)
@@ -108,25 +122,30 @@ export class Signs {
         (row) => label.hasClasses && label.get(row),
       ).values(),
     ]
-    for (const row of classes.flatMap((own) => own.slice(0, Math.ceil(this.#share / classes.length))))
-      this.#examples.push({
-        label: label.get(row),
-        inputs: new Map(inputs.map(({ title, get }) => [title, get(row)])),
-      })
+    const kept = classes.flatMap((own) => own.slice(0, Math.ceil(share / classes.length)))
+    const { labels, inputs: byTitle } = this.#examples
+    for (const { title, get } of inputs) {
+      const values = byTitle.get(title) ?? []
+      // An earlier node may have lacked the column.
+      for (const [at, row] of kept.entries()) values[labels.length + at] = get(row)
+      byTitle.set(title, values)
+    }
+    labels.push(...kept.map(label.get))
     this.#columns = columns.map(({ get: _get, ...column }) => column)
   }
 
   #describeLeaks(): string[] {
     // Shuffling keeps rows that are sorted by their label from making every column with ties look like a leak.
-    const examples = new Random(0).toShuffled(this.#examples)
+    const order = new Random(0).toShuffled([...this.#examples.labels.keys()])
+    const shuffle = (values: readonly number[] = []): number[] => order.map((at) => values[at] ?? NaN)
     const leaks = findLeaks({
       hasClasses: this.#columns.some(({ isLabel, hasClasses }) => isLabel && hasClasses),
-      labels: examples.map(({ label }) => label),
+      labels: shuffle(this.#examples.labels),
       inputs: this.#columns
         .filter(({ isLabel }) => !isLabel)
         .map((column) => ({
           ...column,
-          values: examples.map(({ inputs }) => inputs.get(column.title) ?? NaN),
+          values: shuffle(this.#examples.inputs.get(column.title)),
         })),
     })
     return leaks.map((inputs) => {
@@ -135,4 +154,15 @@ export class Signs {
       return `${inputs.map(({ title }) => title).join(', ')} ${verb} the label almost perfectly; unless ${pronoun} known before the label is, the scores will be too good, so start again with init --ignore`
     })
   }
+}
+
+/** Leaves out missing values. `from` and `filter` of a typed array are several times slower than this loop. */
+function sortValues(rows: Uint32Array, get: Column['get']): Float32Array {
+  const values = new Float32Array(rows.length)
+  let count = 0
+  for (const row of rows) {
+    const value = get(row)
+    if (!Number.isNaN(value)) values[count++] = value
+  }
+  return values.subarray(0, count).sort()
 }

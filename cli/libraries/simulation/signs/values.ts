@@ -27,18 +27,33 @@ export function findMarkers(sorted: Float32Array): number[] {
     const found = [0, ...(NINES.test(String(end)) ? [MAX_NEIGHBORS] : [])].map((reach) => {
       const isMarker = (value: number): boolean =>
         value === end || (Number.isInteger(value) && Math.abs(value - end) <= reach)
-      const others = sorted.filter((value) => !isMarker(value))
+      const others = reach === 0 ? withoutEnd(sorted, end) : sorted.filter((value) => !isMarker(value))
       const count = sorted.length - others.length
       // A column that is mostly 0 holds amounts, such as a loss, that most rows do not have.
       if (count < Math.max(MIN_ROWS, MIN_SHARE * sorted.length) || (end === 0 && count > others.length))
         return []
-      const markers = [...new Set(sorted.filter(isMarker))].sort(
+      const markers = (reach === 0 ? [end] : [...new Set(sorted.filter(isMarker))]).sort(
         (one, other) => Math.abs(other) - Math.abs(one),
       )
       return others.length >= MIN_ROWS && areOutside(markers, others) ? markers : []
     })
     return found.findLast(({ length }) => length > 0) ?? []
   })
+}
+
+/** Copies nothing, because this runs for both ends of every column. */
+function withoutEnd(sorted: Float32Array, end: number): Float32Array {
+  return end === sorted[0]
+    ? sorted.subarray(sorted.lastIndexOf(end) + 1)
+    : sorted.subarray(0, sorted.indexOf(end))
+}
+
+/** Stops counting above MAX_LEVELS. */
+function countLevels(sorted: Float32Array): number {
+  let levels = 0
+  for (let at = 0; at < sorted.length && levels <= MAX_LEVELS; at++)
+    if (sorted[at] !== sorted[at - 1]) levels += 1
+  return levels
 }
 
 function areOutside(markers: readonly number[], others: Float32Array): boolean {
@@ -48,11 +63,11 @@ function areOutside(markers: readonly number[], others: Float32Array): boolean {
   const highest = others.at(-1) as number
   const gap = Math.max(lowest - value, value - highest)
   if (markers.length > 1 && gap <= MAX_NEIGHBORS) return false
-  const levels = new Set(others).size
-  const deviation = getDeviation(measure(others))
+  const levels = countLevels(others)
   const isUsual = USUAL_MARKER.test(String(outer))
   if (levels <= MAX_LEVELS) return levels > 1 && isUsual && gap > highest - lowest
   if (value < 0 && lowest >= 0 && Number.isInteger(value)) return gap > 1 || highest > 2 * MAX_LEVELS
+  const deviation = getDeviation(measure(others))
   return gap > (isUsual ? deviation : getMinGap(value, deviation, highest - lowest))
 }
 
