@@ -16,6 +16,7 @@ import { proposeForMedia } from '../init/media/propose.ts'
 import { findSets, guessMedium, isDirectory, rejectUnsupported } from '../init/media/sets.ts'
 import { type Proposal, toDraft } from '../init/proposal.ts'
 import { renderManifests } from '../init/render.ts'
+import { describeLeftOut } from '../init/roles.ts'
 import { guessTables } from './guess-tables.ts'
 import type { Plan } from './plan.ts'
 
@@ -88,6 +89,7 @@ function toPlan({ proposal, dirs }: Found, device: string | undefined): Plan {
     notes: [
       'there are no manifests, so the labels are guessed and the samples are not checked against a model',
       ...(proposal.layout === undefined ? [] : [`layout: ${proposal.layout}`]),
+      ...describeLeftOut(draft.decisions).map((text) => `left out ${text}`),
       ...formatRemarks(draft.decisions, 'note'),
       ...formatRemarks(draft.decisions, 'warning'),
     ],

@@ -1,16 +1,16 @@
 import { Command, Option } from 'commander'
+import type { Dependencies } from '../dependencies.ts'
 import {
-  type FlowerFlags,
-  type InitFlags,
   DEFAULT_DRY_RUN_SECONDS,
   DEFAULT_LISTEN_SECONDS,
+  type FlowerFlags,
+  type InitFlags,
   parseCount,
   parseDuration,
   parseEpsilon,
   SECURITY_MODES,
 } from './flags.ts'
 import { TASKS } from './proposal.ts'
-import type { Dependencies } from '../dependencies.ts'
 
 export function createInitCommand({ now }: Pick<Dependencies, 'now'>): Command {
   return addFlowerOptions(createDataCommand()).action(
@@ -63,6 +63,11 @@ function createDataCommand(): Command {
       'column that names the patient, user or engine of each row, or none (default: guessed)',
     )
     .option(
+      '--category <column...>',
+      'columns whose values are codes, such as the stores for which you will predict again',
+    )
+    .option('--number <column...>', 'columns that are quantities, although they look like codes or counters')
+    .option(
       '--set <field=value...>',
       'settings of the data set, such as csv.header=a,b,c, csv.skipLines=1-120 or sqlite.table=log; null removes a guess, and events.FIELD applies to --events',
     )
@@ -73,6 +78,11 @@ function createDataCommand(): Command {
     )
     .addOption(new Option('--task <task>', 'what to learn (default: guessed from the label)').choices(TASKS))
     .option('--horizon <rows>', 'forecast the label this many rows ahead', parseCount)
+    .option(
+      '--window <rows>',
+      'consecutive rows in a sample (default: proposed for forecasts and --events)',
+      parseCount,
+    )
     .option('--test <path>', 'test set: data that no node has')
     .option('--split-by <column>', 'split the table into one node per value of this column')
     .addOption(

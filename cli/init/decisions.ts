@@ -1,5 +1,5 @@
 // Everything that `init` decides is one of these values. The manifests, their comments and the terminal's lines are
-// rendered from the list of decisions, in which a later setting of a field replaces an earlier one.
+// rendered from the list of decisions, in which a later setting or role replaces an earlier one of its subject.
 import type * as z from 'zod'
 import type { Dataset } from '#crds/device-profile/dataset.ts'
 import type { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
@@ -51,6 +51,12 @@ export interface Setting {
   readonly evidence?: string | undefined
 }
 
+export type OpenQuestion = { readonly text: string } & (
+  | { readonly flag: 'label' | 'task' | 'nodes' | 'group' }
+  /** Asks for the role of the column that is the remark's subject. */
+  | { readonly flag: 'role'; readonly answers: readonly ('category' | 'subject' | 'number')[] }
+)
+
 /** Printed as "EVIDENCE, so CHOICE; FLAG". A warning is about something that probably makes the result wrong. */
 export interface Remark {
   readonly kind: 'note' | 'warning'
@@ -62,7 +68,7 @@ export interface Remark {
   /** The flag that changes the choice, or what else the user can do. */
   readonly flag?: string | undefined
   /** On a terminal, the user is asked instead. */
-  readonly question?: { readonly text: string; readonly flag: 'group' } | undefined
+  readonly question?: OpenQuestion | undefined
 }
 
 export interface Role {

@@ -9,6 +9,9 @@ export interface InitFlags {
   readonly label?: string
   readonly ignore?: readonly string[]
   readonly group?: string
+  readonly category?: readonly string[]
+  readonly number?: readonly string[]
+  readonly window?: number
   readonly set?: readonly string[]
   readonly model?: string
   readonly task?: Task

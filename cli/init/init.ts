@@ -14,7 +14,7 @@ import { formatClauses } from '#util/text/shorten.ts'
 import { checkFolder, type FolderReport } from '../check/folder.ts'
 import { SCHEMA_COMMENT, writeEditorSchema } from '../new/editor-schema.ts'
 import { requireRuntime } from '../platform.ts'
-import { formatRemarks, type Remark, warn } from './decisions.ts'
+import { formatRemarks, note, type Remark, warn } from './decisions.ts'
 import { toLabeler } from './events/labeler.ts'
 import { readEventLog } from './events/log.ts'
 import type { InitFlags } from './flags.ts'
@@ -154,10 +154,9 @@ function judge(findings: readonly StartFinding[], { decisions }: Proposal, { dra
   const advice = findings.flatMap((finding) =>
     finding.kind === 'Unchecked' || isError(finding) ? [] : finding.message,
   )
-  if (causes.length === 0 || draft)
-    return [...causes.map((text) => `cannot train yet: ${text}`), ...advice].map((text) =>
-      warn('check', text),
-    )
+  const notes = findings.flatMap(({ onlyAdvice, message }) => (onlyAdvice ? note('check', message) : []))
+  const warnings = [...causes.map((text) => `cannot train yet: ${text}`), ...advice]
+  if (causes.length === 0 || draft) return [...notes, ...warnings.map((text) => warn('check', text))]
   const error = `nothing was written, because the campaign could not train: ${formatClauses(causes, 3)}. Give a setting of the data set with --set, or add --draft to get manifests that you can correct`
   // A wrong guess often shows in a warning, and causes the error.
   throw new Error(

@@ -1,6 +1,7 @@
 // What the data cannot tell. On a terminal, `init` asks; elsewhere it fails and names the flag.
 import { createInterface } from 'node:readline/promises'
 import { sanitize } from '#insights/sanitize.ts'
+import type { Remark } from './decisions.ts'
 import { type InitFlags, parseCount } from './flags.ts'
 import { type Proposal, TASKS } from './proposal.ts'
 
@@ -17,24 +18,52 @@ export class Question extends Error {
   }
 }
 
-/** Repeats `work` with one more flag for each question that it throws, or that its proposal has answered with a guess. */
+/**
+ * Repeats `work` with one more flag for each question that it throws, or that its proposal has answered with a guess.
+ * An empty answer keeps the guess, whose question is then in `kept`.
+ */
 export async function withAnswers<Result extends { readonly proposal: Proposal }>(
   flags: InitFlags,
   ask: Ask | undefined,
   work: (flags: InitFlags) => Promise<Result>,
+  kept = new Set<string>(),
 ): Promise<Result> {
   const result = await work(flags).catch((error: unknown) => {
     if (error instanceof Question && ask) return error
     throw error
   })
-  const open =
+  const open: Pick<Remark, 'subject' | 'question'>[] =
     result instanceof Question
-      ? { text: result.question, flag: result.flag }
-      : result.proposal.decisions.flatMap((each) => (each.kind === 'warning' ? (each.question ?? []) : []))[0]
-  const answer = open && (await ask?.(open.text))?.trim()
-  if (open && answer) return await withAnswers({ ...flags, ...toFlag(open.flag, answer) }, ask, work)
+      ? [{ subject: '', question: { text: result.question, flag: result.flag } }]
+      : result.proposal.decisions.filter((decision) => decision.kind === 'warning')
+  for (const { subject, question } of open) {
+    if (!ask || !question || kept.has(`${question.flag} ${subject}`)) continue
+    const answer = (await ask(question.text)).trim()
+    if (answer === '') {
+      kept.add(`${question.flag} ${subject}`)
+      continue
+    }
+    const added =
+      question.flag === 'role'
+        ? toRoleFlag(subject, question.answers, answer, flags)
+        : toFlag(question.flag, answer)
+    return await withAnswers({ ...flags, ...added }, ask, work, kept)
+  }
   if (result instanceof Question) throw result
   return result
+}
+
+/** Returns no flag for an answer that was not offered, so that the question comes again. */
+function toRoleFlag(
+  column: string,
+  offered: readonly string[],
+  answer: string,
+  flags: InitFlags,
+): Partial<InitFlags> {
+  if ('left out'.startsWith(answer.toLowerCase())) return { ignore: [...(flags.ignore ?? []), column] }
+  const role = offered.find((name) => name.startsWith(answer.toLowerCase()))
+  if (role === 'category' || role === 'number') return { [role]: [...(flags[role] ?? []), column] }
+  return role ? { group: column } : {}
 }
 
 function toFlag(flag: Question['flag'], answer: string): Partial<InitFlags> {

@@ -363,7 +363,7 @@ it("renames a log's numbered tags, fills in its bad inputs, and takes no pace fr
 it('lets the nodes read NA as one of several codes', async () => {
   const text = `area,y\n${lines((row) => [['NA', 'EU', 'AS'][row % 3], wave(row)])}`
   const { folder, warnings } = await run('csv', text)
-  expect(readFileSync(join(folder, 'manifests/edge-model.yaml'), 'utf8')).toContain('[AS, EU, NA]}')
+  expect(readFileSync(join(folder, 'manifests/edge-model.yaml'), 'utf8')).toContain('[AS, EU, NA],')
   expect(warnings).toEqual([])
 })
 

@@ -5,6 +5,7 @@ import { formatList } from '#util/text/shorten.ts'
 import { formatRemarks } from './decisions.ts'
 import type { InitFlags } from './flags.ts'
 import type { Draft } from './proposal.ts'
+import { formatRoles } from './roles.ts'
 
 export function summarize(folder: string, proposal: Draft, flags: InitFlags): string[] {
   const { task, rows, model, decisions } = proposal
@@ -15,6 +16,7 @@ export function summarize(folder: string, proposal: Draft, flags: InitFlags): st
   const { groupBy } = proposal.dataset
   const { evaluation, privacy: { guarantee } = {} } = proposal.campaign
   const isGrouped = evaluation?.split === 'Groups' || guarantee !== undefined
+  const table = formatRoles(decisions)
   const nodes = [...rows].map(([node, count]) => (proposal.sensor ? node : `${node} (${count})`))
   return [
     `${folder}: ${task}${column === undefined ? '' : ` of ${column}`}${classes ? ` (${formatList(classes, 10)})` : ''}`,
@@ -28,6 +30,7 @@ export function summarize(folder: string, proposal: Draft, flags: InitFlags): st
           `  privacy epsilon ${guarantee.epsilon} and delta ${guarantee.delta} for each ${groupBy ? 'group' : 'row'}`,
         ]
       : []),
+    ...(table.length > 0 ? ['', ...table.map((line) => `  ${line}`), ''] : []),
     ...formatRemarks(decisions, 'note').map((text) => `note: ${text}`),
     ...formatRemarks(decisions, 'warning').map((text) => `warning: ${text}`),
     `The comments in ${join(folder, MANIFESTS_DIR)} explain each guess.`,

@@ -22,7 +22,8 @@ export function warnOfDisagreement(
   isLabel: boolean,
   advise: (column: string) => string = () => MAP_VALUES,
 ): Remark[] {
-  const spellings = new Map([...column.values.keys()].map((text) => [normalizeClass(text), text]))
+  const texts = [...column.values.keys()].filter((text) => !column.markers?.includes(text))
+  const spellings = new Map(texts.map((text) => [normalizeClass(text), text]))
   const parts = column.counts.map((counts, at) => ({
     names: [nodes[at] ?? TEST_SET],
     values: new Set([...counts.keys()].flatMap((text) => spellings.get(normalizeClass(text)) ?? [])),

@@ -52,12 +52,12 @@ function chooseParts({ series }: Order, columns: readonly string[]): Calendar {
 
 /** The columns that the user has set are added for any task. */
 export function proposeCalendar(
-  { model }: Draft,
+  { model, task }: Draft,
   order: Order,
   columns: readonly string[],
   given?: Given,
 ): Decision[] {
-  const proposed = !given?.removed.includes('calendar') && chooseParts(order, columns)
+  const proposed = task === 'forecast' && !given?.removed.includes('calendar') && chooseParts(order, columns)
   const calendar = { ...proposed, ...given?.settings.calendar }
   const added = PARTS.flatMap(({ part, center, width }) => {
     const name = calendar[part]

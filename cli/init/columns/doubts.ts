@@ -2,15 +2,7 @@
 import { isMissing } from '#data-readers/table/missing.ts'
 import { sumBy } from '#util/sum.ts'
 import { note, type Remark, warn } from '../decisions.ts'
-import {
-  formatCells,
-  formatNames,
-  hasRows,
-  mayBeCode,
-  type Profile,
-  RARE_ROWS,
-  type RowProfile,
-} from './profile.ts'
+import { formatCells, formatNames, hasRows, type Profile, RARE_ROWS, type RowProfile } from './profile.ts'
 import type { Target } from './target.ts'
 
 /** A usual marker such as NA is in doubt only among classes, where it may be a name. */
@@ -28,20 +20,13 @@ export function warnOfMissing(columns: readonly Profile[], { label, classes }: T
   })
 }
 
-export function noteDoubts(used: readonly Profile[], label: Profile | undefined, nodes: number): Remark[] {
+export function noteUnlabeled(label: Profile | undefined, nodes: number): Remark[] {
   const count = (counts: Profile['counts']): number =>
     sumBy(counts, (own) => sumBy(label?.missing.keys() ?? [], (text) => own.get(text)))
   const rows = count(label?.counts.slice(0, nodes) ?? [])
   const tested = count(label?.counts.slice(nodes) ?? [])
   const ofTest = tested > 0 ? `, and ${tested} in the test set` : ''
-  const codes = used.filter((column) => column !== label && mayBeCode(column))
-  const check = note('codes', `check ${formatNames(codes)}: these numbers are taken as quantities`, {
-    flag: 'if they are codes or identifiers, start again with --ignore',
-  })
-  return [
-    ...(codes.length > 0 ? [check] : []),
-    ...(rows + tested > 0 ? [note('label', `rows without a label are skipped: ${rows}${ofTest}`)] : []),
-  ]
+  return rows + tested > 0 ? [note('label', `rows without a label are skipped: ${rows}${ofTest}`)] : []
 }
 
 /** A node rejects a value that the manifests lack, so rare values cannot be omitted. */
@@ -58,13 +43,16 @@ export function describeListed(listed: readonly Profile[], groups: readonly RowP
 
 /** Many rows of one patient do not make a value common. */
 function countRarest(column: Profile, groups: readonly RowProfile[]): number {
-  const { values, missing } = column
+  const { values, missing, markers = [] } = column
   const owners = new Map<string, Set<string>>()
   for (const [node, first] of groups.length > 0 && hasRows(column) ? column.cells.entries() : [])
     for (const [row, text] of first.entries()) {
       const known = owners.get(text) ?? new Set()
-      if (known.size < RARE_ROWS && !missing.has(text))
+      if (known.size < RARE_ROWS && !missing.has(text) && !markers.includes(text))
         owners.set(text, known.add([node, ...groups.map((group) => group.cells[node]?.[row])].join('\0')))
     }
-  return Math.min(...values.values(), ...[...owners.values()].map(({ size }) => size))
+  return Math.min(
+    ...[...values].map(([text, count]) => (markers.includes(text) ? Infinity : count)),
+    ...[...owners.values()].map(({ size }) => size),
+  )
 }

@@ -24,4 +24,6 @@ export interface Grouping {
   /** The columns that number subjects. */
   readonly omitted: readonly RowProfile[]
   readonly warnings: readonly Remark[]
+  /** Says that the group is a guess, unless the user is asked about its role anyway. */
+  readonly guess?: Remark | undefined
 }

@@ -82,24 +82,23 @@ function findGrouping(columns: readonly RowProfile[], request: GroupRequest): Gr
     ({ column, isPerson, isNamed }) => !isTimed || isPerson || (isNamed && decidesLabel(column, label)),
   )
   const [best] = candidates
-  if (best) return { group: best.column, omitted: omit(found), warnings: warnOfGuess(best, candidates) }
+  if (best)
+    return { group: best.column, omitted: omit(found), warnings: [], guess: warnOfGuess(best, candidates) }
   const named = found.filter(({ isNamed }) => isNamed)
   const warnings = isTimed ? warnOfDivided(usable) : [...warnOfFew(named), ...warnOfStems(columns)]
   return { omitted: omit(named), warnings }
 }
 
-function warnOfGuess({ column, isNamed }: Subject, all: readonly Subject[]): Remark[] {
+function warnOfGuess({ column, isNamed }: Subject, all: readonly Subject[]): Remark | undefined {
   const others = all.slice(1).map((other) => other.column)
-  if (isNamed && others.length === 0) return []
+  if (isNamed && others.length === 0) return undefined
   const rivals = others.length > 0 ? `, but ${formatNames(others)} could also be meant` : ''
   const text = `Which column names the subject of each row: ${formatNames([column, ...others])} or ${NO_GROUP}? [${column.name}]`
-  return [
-    warn(column.name, `column ${formatNames([column])} seems to number subjects`, {
-      choice: `it is no input and whole subjects are held out${rivals}`,
-      flag: `to change that, start again with --group COLUMN or --group ${NO_GROUP}`,
-      question: others.length > 0 ? { text, flag: 'group' } : undefined,
-    }),
-  ]
+  return warn(column.name, `column ${formatNames([column])} seems to number subjects`, {
+    choice: `it is no input and whole subjects are held out${rivals}`,
+    flag: `to change that, start again with --group COLUMN or --group ${NO_GROUP}`,
+    question: others.length > 0 ? { text, flag: 'group' } : undefined,
+  })
 }
 
 function warnOfDivided(subjects: readonly Subject[]): Remark[] {

@@ -29,7 +29,7 @@ export function countValues(columns: readonly Profile[], encoding: Encoding): nu
 /** @param isPartial whether rows that were not read may have missing values */
 export function describeColumn(column: Profile, encoding: Encoding, isPartial: boolean): ColumnFields {
   const { name, values, missing, size } = column
-  const mayLack = missing.size > 0 || isPartial
+  const mayLack = missing.size > 0 || isPartial || column.markers !== undefined
   if (!hasCategories(column)) {
     if (encoding === 'integer') return { name, size }
     return { name, size, scale: { type: 'Standard' }, ...(mayLack && { missing: { type: 'Mean' } }) }
@@ -47,7 +47,7 @@ export function hasCategories({ kind, isNumeric }: Profile): boolean {
 export function explainColumn(column: Profile, rows: number): string | undefined {
   const missing = sum(column.missing.values())
   if (missing > 0) return `${missing} of ${rows} rows have no value.`
-  return column.isNumeric && hasCategories(column)
+  return column.isNumeric && hasCategories(column) && !column.answer
     ? 'These numbers look like codes, not quantities.'
     : undefined
 }

@@ -91,12 +91,12 @@ function readOutput({ name, type }: ValueInfoProto): ValueInfo {
 export function matchInputs(
   ports: readonly Port[],
   choices: readonly (readonly Profile[])[],
-  isForecast: boolean,
+  needsWindow: boolean,
 ): Input[] {
   const [only, ...others] = ports
   for (const columns of choices) {
     const found =
-      only && others.length === 0 ? matchOne(only, columns, isForecast) : matchSeveral(ports, columns)
+      only && others.length === 0 ? matchOne(only, columns, needsWindow) : matchSeveral(ports, columns)
     if (found) return found
   }
   const [columns = []] = choices
@@ -112,19 +112,19 @@ export function matchInputs(
   )
 }
 
-function matchOne(port: Port, columns: readonly Profile[], isForecast: boolean): Input[] | undefined {
+function matchOne(port: Port, columns: readonly Profile[], needsWindow: boolean): Input[] | undefined {
   const numbers = columns.filter((column) => !hasCategories(column))
-  const window = findWindow(port.shape, countValues(numbers, 'index'), isForecast)
+  const window = findWindow(port.shape, countValues(numbers, 'index'), needsWindow)
   if (window) return [{ columns: numbers, encoding: port.isInteger ? 'integer' : 'index', window }]
   const encoding = listEncodings(port).find((each) => countValues(columns, each) === product(port.shape))
   return encoding && [{ columns, encoding }]
 }
 
-/** Only a forecast's window may be flat, because any multiple of the columns would fit one. */
-function findWindow(shape: readonly number[], width: number, isForecast: boolean): Input['window'] {
+/** Only a window that is asked for may be flat, because any multiple of the columns would fit one. */
+function findWindow(shape: readonly number[], width: number, needsWindow: boolean): Input['window'] {
   const rows = product(shape) / width
-  const fits = shape.length === 2 ? shape.includes(width) : isForecast
-  if (!fits || !Number.isInteger(rows) || (rows === 1 && !isForecast)) return undefined
+  const fits = shape.length === 2 ? shape.includes(width) : needsWindow
+  if (!fits || !Number.isInteger(rows) || (rows === 1 && !needsWindow)) return undefined
   return { rows, order: shape.length === 2 && shape[1] !== width ? 'ColumnsFirst' : 'RowsFirst' }
 }
 

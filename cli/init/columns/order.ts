@@ -8,7 +8,8 @@ import { checkUnit, guessUnit } from '../privacy/choose-unit.ts'
 import type { Settings } from '../settings.ts'
 import type { Grouping, GroupRequest } from './grouping.ts'
 import { chooseGroup } from './groups.ts'
-import { createParser, listNames, listNotations, type RowProfile, toNumber } from './profile.ts'
+import { createParser, listNotations } from './notations.ts'
+import { listNames, type RowProfile, toNumber } from './profile.ts'
 import { findSubjects, isConstantWithin, mayIdentify } from './subjects.ts'
 import { findColumn } from './target.ts'
 
@@ -18,6 +19,8 @@ export interface Order extends Omit<Grouping, 'group'> {
   readonly reasons?: { readonly time: string; readonly groupBy: string }
   /** The times of each group on each node, in milliseconds. They are NaN without a time column. */
   readonly series: readonly (readonly number[])[]
+  /** The rows of the longest series on the node where that is shortest. */
+  readonly shortestNode?: number
   readonly holdsOutGroups?: boolean
 }
 
@@ -52,7 +55,11 @@ export function findOrder(columns: readonly RowProfile[], request: OrderRequest)
   const clock = findClock(columns, isSeries, settings.time)
   const all = [...columns, ...ignored.filter(({ kind }) => kind !== 'absent')]
   if (isSeries) {
-    const { groups, ...unit } = protectSeries(all, findSeries(columns, clock, request), request)
+    const { groups, ...unit } = protectSeries(
+      all,
+      findSeries((request.group ?? settings.groupBy) === undefined ? columns : all, clock, request),
+      request,
+    )
     const order = describeOrder(columns, clock, groups, true)
     return { ...order, ...unit, warnings: [...order.warnings, ...unit.warnings] }
   }
@@ -112,7 +119,19 @@ export function describeOrder(
     ...(groups.length > 0 && { groupBy: listNames(groups) }),
   }
   const reasons = { time: 'Rows are ordered by this column.', groupBy }
-  return { fields, reasons, series, omitted: [], warnings: listWarnings(clock, series, isSeries) }
+  const longest = (own: readonly number[], node: number): number =>
+    divide(
+      [own],
+      groups.map(({ cells }) => ({ cells: cells.slice(node) })),
+    ).reduce((most, { length }) => Math.max(most, length), 0)
+  return {
+    fields,
+    reasons,
+    series,
+    ...(isSeries && { shortestNode: Math.min(...times.map(longest)) }),
+    omitted: [],
+    warnings: listWarnings(clock, series, isSeries),
+  }
 }
 
 function listWarnings(clock: Clock | undefined, series: Order['series'], isSeries: boolean): Remark[] {
@@ -132,7 +151,7 @@ function listWarnings(clock: Clock | undefined, series: Order['series'], isSerie
   const repeats = warn(column, `the times of ${name} repeat`, {
     flag: 'name the columns that tell the series apart with --set groupBy=COLUMN, or combine the rows of one time with --set stepSeconds=N',
   })
-  const isRepeated = isSeries && getRepeatedShare(series) > MAX_REPEATED
+  const isRepeated = isSeries && hasRepeatedTimes(series)
   return [...(clock.isAmbiguous ? [order] : []), ...(isRepeated ? [repeats] : [])]
 }
 
@@ -279,11 +298,13 @@ function separateSeries(
   return best.share > MAX_REPEATED ? [] : best.groups
 }
 
-function divide(times: Clock['times'], groups: readonly RowProfile[]): number[][] {
+function divide(times: Clock['times'], groups: readonly Pick<RowProfile, 'cells'>[]): number[][] {
   return times.flatMap((own, node) => [
     ...Map.groupBy(own, (_time, row) => groups.map(({ cells }) => cells[node]?.[row]).join('\0')).values(),
   ])
 }
+
+export const hasRepeatedTimes = (series: Order['series']): boolean => getRepeatedShare(series) > MAX_REPEATED
 
 function getRepeatedShare(series: Order['series']): number {
   const valid = series.map((times) => times.filter((time) => !Number.isNaN(time)))

@@ -6,11 +6,12 @@ import { quote } from '#data-readers/table/diagnosis.ts'
 import { toLooseName } from '#data-readers/table/match-columns.ts'
 import { isMissing, MAYBE_VALUE } from '#data-readers/table/missing.ts'
 import { parseNumber } from '#data-readers/table/parse-cell.ts'
-import { parseTimeOfDay, TimeParser, type TimeSettings } from '#data-readers/time/parse-time.ts'
+import { parseTimeOfDay } from '#data-readers/time/parse-time.ts'
 import { EMPTY, measure, type Moments, pool } from '#federation/coordinator/summary/moments.ts'
 import { spreadIndices } from '#simulation/fleet/listed-files.ts'
 import { sum, sumBy } from '#util/sum.ts'
 import { formatList } from '#util/text/shorten.ts'
+import { listNotations } from './notations.ts'
 
 /** The kinds of columns, each with the reason to leave such a column out. */
 export const REASONS = {
@@ -20,10 +21,13 @@ export const REASONS = {
   clock: 'a time of day',
   identifier: 'an identifier',
   weight: "a sample weight, which counts once you name it in the data set's weightColumn",
-  text: 'free text, an identifier, numbers with several units, or too many different values',
+  text: 'free text, or too many different values',
   subject: 'it seems to number subjects, so a model could only memorize it',
   sparse:
     'too few rows with a label have a value; if its cells are merged, or also apply to other rows, fill them in',
+  counter: 'it counts up and never restarts',
+  address: 'constant for each subject, and different for all of them',
+  person: 'its values may name people, and the manifests would list them',
   constant: 'always the same',
   empty: 'always empty',
   withheld: 'an array, or the descriptions show fewer than two of its values',
@@ -45,6 +49,10 @@ export interface Profile {
   readonly values: ReadonlyMap<string, number>
   /** The number of rows with each cell that stands for a missing value. */
   readonly missing: ReadonlyMap<string, number>
+  /** The cells such as NA that stay among the values of a category. */
+  readonly markers?: readonly string[]
+  /** Set if a flag has given the kind. */
+  readonly answer?: 'category' | 'number'
   readonly isNumeric: boolean
   readonly isInteger: boolean
   /** The number of elements of an array. */
@@ -91,10 +99,8 @@ const WEIGHT_NAME = /^(?:sample|sampling|case|instance|row)[\W_]?weights?$/i
 const SCATTERED = { values: 10, rowsPerRare: 5 }
 /** In its first `rows`, a counter has `share` of its steps within one part in `jitterParts` of the expected one. */
 const COUNTER = { rows: 1000, share: 0.95, jitterParts: 100 }
-const MIN_PARSED = 0.9
 /** For each node. That is enough for one digit. */
 const MAX_MEASURED = 2000
-const MONTH_DAYS = 31
 const TIME_NAME = /time|date|^(?:ts|t|epoch|step)$/i
 
 const hasDigit = (text: string): boolean => /\d/.test(text)
@@ -230,41 +236,42 @@ function findKind(column: Unclassified, cells: RowProfile['cells']): Kind {
   if (size !== undefined || column.hasUnlisted) return isNumeric ? findNumberKind(column) : 'text'
   if (values.size === 1 && (isNumeric || column.missing.size === 0)) return 'constant'
   if (holdsTimes(column)) return 'time'
-  if (isIdentifier(column, cells)) return 'identifier'
-  return isNumeric ? findNumberKind(column) : findTextKind(column)
+  if (isNamedIdentifier(column)) return 'identifier'
+  return isNumeric ? findNumberKind(column, cells) : findTextKind(column)
 }
 
-/** Postal codes and account numbers are long integers, but so are some amounts. */
-export function mayBeCode({ kind, isInteger, values }: Profile): boolean {
-  return kind === 'number' && isInteger && [...values.keys()].every((text) => /^\d{5,}$/.test(text))
-}
+const isNamedIdentifier = ({ name, isNumeric, isInteger }: Unclassified): boolean =>
+  hasIdName(name) && (isInteger || !isNumeric)
 
 /** Ten digits are a Unix time or a telephone number, so numbers also need a fitting name. */
 function holdsTimes(column: Unclassified): boolean {
   return (!column.isNumeric || TIME_NAME.test(column.name)) && listNotations(column).length > 0
 }
 
-function isIdentifier(column: Unclassified, cells: RowProfile['cells']): boolean {
-  const { name, isNumeric, isInteger } = column
-  return (hasIdName(name) && (isInteger || !isNumeric)) || (isNumeric && countsRows(column, cells))
-}
-
-function findNumberKind(column: Unclassified): Kind {
+function findNumberKind(column: Unclassified, cells: RowProfile['cells'] = []): Kind {
   const { name, values, isInteger } = column
+  if (countsRows(column, cells)) return 'counter'
   if (WEIGHT_NAME.test(name)) return 'weight'
   const isCode = values.size > 2 && [...values.keys()].some((text) => CODE.test(text) && text.length > 2)
   return isInteger && isCode ? findTextKind(column) : 'number'
 }
 
-function findTextKind({ values }: Unclassified): Kind {
+export function isListable(column: Unclassified): boolean {
+  const { size, values, missing } = column
+  const fits =
+    size === undefined && countDistinct(column) + missing.size - Number(missing.has('')) <= MAX_CLASSES
+  return fits && [...values.keys()].every(({ length }) => length <= MAX_NAME_LENGTH)
+}
+
+function findTextKind(column: Unclassified): Kind {
+  const { values } = column
   const texts = [...values.keys()]
   if (texts.every((text) => /[:.]/.test(text) && parseTimeOfDay(text) !== undefined)) return 'clock'
   const rows = sum(values.values())
   const rareRows = sumBy(values.values(), (count) => (count < RARE_ROWS ? count : 0))
   const isScattered =
     values.size > rows / 2 || (values.size > SCATTERED.values && rareRows > rows / SCATTERED.rowsPerRare)
-  const isListable = texts.length <= MAX_CATEGORIES && texts.every(({ length }) => length <= MAX_NAME_LENGTH)
-  return isListable && !isScattered ? 'category' : 'text'
+  return values.size <= MAX_CATEGORIES && isListable(column) && !isScattered ? 'category' : 'text'
 }
 
 /** Whether the numbers rise by 1 from row to row, or steadily under a name such as `time`. */
@@ -278,40 +285,4 @@ function countsRows({ name, isInteger }: Unclassified, cells: RowProfile['cells'
   const expected = isTime ? (steps[0] ?? 0) : 1
   const regular = steps.filter((step) => Math.abs(step - expected) < expected / COUNTER.jitterParts)
   return regular.length > steps.length * COUNTER.share
-}
-
-export interface Notation {
-  readonly format?: TimeSettings['format'] | undefined
-  readonly pattern?: string | undefined
-}
-
-export const createParser = (column: string, { format = 'Auto', pattern }: Notation): TimeParser =>
-  new TimeParser({ column, format, pattern, timeZone: 'UTC' })
-
-/** Returns the notations that read the most values, if that is nearly all. Several remain for 03/04/26. */
-export function listNotations(
-  { name, values }: Pick<Profile, 'name' | 'values'>,
-  given?: Notation,
-): Notation[] {
-  const texts = [...values.keys()]
-  const usual: Notation[] = [{}, { format: 'DayFirst' }, { format: 'MonthFirst' }]
-  const read = (given ? [given] : [...usual, ...listPatterns(texts)]).map((notation) => {
-    const parser = createParser(name, notation)
-    return { notation, count: texts.filter((text) => parser.read(text) !== undefined).length }
-  })
-  const most = Math.max(...read.map(({ count }) => count))
-  const best = read
-    .filter(({ count }) => count === most && count > texts.length * MIN_PARSED)
-    .map(({ notation }) => notation)
-  // A format only adds a notation to those of Auto.
-  return best[0] === usual[0] ? best.filter(({ format }) => !format) : best
-}
-
-/** Returns patterns for monthly data, and for short dates that begin with the year. Too few dates would fit the latter by chance. */
-function listPatterns(texts: readonly string[]): Notation[] {
-  if (/^\d{4}-\d\d$/.test(texts[0] ?? '')) return [{ pattern: '%Y-%m' }]
-  const [, mark, rest = ''] = /^\d\d([-./])\d\d?\1\d\d?(?!\d)(.*)$/.exec(texts[0] ?? '') ?? []
-  if (mark === undefined || texts.length <= MONTH_DAYS || rest.includes('%')) return []
-  const parts = ['%H', '%M', '%S', '%f']
-  return [{ pattern: `%y${mark}%m${mark}%d${rest.replaceAll(/\d+/g, (digits) => parts.shift() ?? digits)}` }]
 }

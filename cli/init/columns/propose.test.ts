@@ -3,6 +3,7 @@ import { type ColumnTable, toCells } from '#data-readers/cells/table.ts'
 import { type Node, operator } from '#training/graph/graph.ts'
 import { COMPILED_OPSET, writeModel } from '#training/onnx/write.ts'
 import { Random } from '#training/random.ts'
+import { describeLeftOut } from '../roles.ts'
 import { proposeForTables } from '../testing/view.ts'
 import { readSignature, type Signature } from './match-model.ts'
 import type { TargetFlags } from './target.ts'
@@ -75,7 +76,7 @@ describe('columns', () => {
 
   it.each<[string, Make, string]>([
     ['customerID', (row) => (row * 7919) % 1000, 'an identifier'],
-    ['n', (row) => row + 1, 'an identifier'],
+    ['n', (row) => row + 1, 'it counts up'],
     ['sample_weight', noise(2), 'a sample weight'],
     ['remark', (row) => `call ${row}`, 'free text'],
     ['currency', () => 'EUR', 'always the same'],
@@ -84,18 +85,9 @@ describe('columns', () => {
     ['region', (row) => (row % 50 ? '' : `north ${row}`), 'too few rows'],
     ['born', (row) => hour(Math.floor(noise(2)(row) * 1e5)), 'a date'],
   ])('leaves out %s and says why', (name, make, reason) => {
-    const { names, notes } = propose({ [name]: make })
+    const { names, decisions } = propose({ [name]: make })
     expect(names).toEqual([['x']])
-    expect(notes[0]).toContain(`left out "${name}": ${reason}`)
-  })
-
-  it.each<[string, Make]>([
-    ['revenue', (row) => 10_000_000 + ((row * 7919) % 1000)],
-    ['zip', cycle(10_115, 20_095, 80_331)],
-  ])('takes %s as a quantity and says so', (name, make) => {
-    const { names, notes } = propose({ [name]: make })
-    expect(names).toEqual([['x', name]])
-    expect(notes[0]).toContain(`check "${name}": these numbers are taken as quantities`)
+    expect(describeLeftOut(decisions)[0]).toContain(`"${name}": ${reason}`)
   })
 
   it('omits the columns of --ignore', () => {
@@ -113,12 +105,12 @@ describe('columns', () => {
       ['b', toTable({ ...BASE, Plan: () => 'b' })],
     ])
     const test = toTable({ ...BASE, plan: () => 'c' })
-    const { model, notes } = proposeForTables(
+    const { model, decisions } = proposeForTables(
       { nodes, test, location: { hostPath: '/a/b.csv' } },
       { label: 'y' },
     )
     expect(model.inputs?.[0]?.columns?.slice(1)).toEqual([{ name: 'plan', categories: ['a', 'b', 'c'] }])
-    expect(notes[0]).toBe('left out "extra": not in all of the data')
+    expect(describeLeftOut(decisions)).toEqual(['"extra": not in all of the data'])
   })
 
   it.each<[string, Record<string, Make>, string[]]>([

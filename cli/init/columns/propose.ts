@@ -11,16 +11,19 @@ import {
 } from '../decisions.ts'
 import { describeBuiltIn } from '../model/describe-built-in.ts'
 import { extend, type Proposal } from '../proposal.ts'
-import { describeLeftOut } from '../roles.ts'
 import { warnOfDisagreement, warnOfDistantTest } from './agreement.ts'
+import { isAnswered } from './answers.ts'
 import { proposeCalendar } from './calendar.ts'
-import { chooseColumns, type ColumnChoice, listColumnRoles } from './choose-columns.ts'
+import { chooseColumns } from './choose-columns.ts'
+import type { ColumnChoice } from './choose-inputs.ts'
 import { warnOfCopies } from './copies.ts'
-import { describeListed, noteDoubts, warnOfMissing } from './doubts.ts'
+import { describeListed, noteUnlabeled, warnOfMissing } from './doubts.ts'
 import { countGroups } from './groups.ts'
 import { declareUnits, describeColumn, explainColumn, hasCategories, type Input } from './inputs.ts'
 import { findLargestGroup } from './largest-group.ts'
+import { listColumnRoles } from './list-roles.ts'
 import { fitOutput, noteGuesses, type Signature } from './match-model.ts'
+import { askAboutRoles } from './open-roles.ts'
 import type { Order } from './order.ts'
 import { hasRows, listNames, type Profile } from './profile.ts'
 import { measureScales, STANDARD_REASON } from './scales.ts'
@@ -33,23 +36,22 @@ export function proposeForColumns(source: ProfiledSource, flags: TargetFlags, mo
   const { target, inputs, order } = choice
   const { label, compared, groups } = listUsed(source, choice)
   const { groupBy } = order.fields
+  const settled = new Set([label?.name, ...listNames(choice.all.filter(isAnswered))])
   const counts = countGroups(groups)
   const isSeries = target.task === 'forecast' || inputs.some(({ window }) => window)
-  const roles = listColumnRoles(choice)
   const proposal = {
     task: target.task,
     rows: source.nodes,
     groups: groupBy && new Map([...source.nodes.keys()].map((node, at) => [node, counts[at] ?? 0])),
     largestGroup: findLargestGroup(
-      source.columns.filter(hasRows).filter(({ name }) => name !== label?.name),
+      source.columns.filter(hasRows).filter(({ name }) => !settled.has(name)),
       groups,
       flags,
     ),
     scales: measureScales(compared, source.nodes.size),
     decisions: [
       ...source.decisions,
-      ...roles,
-      ...describeLeftOut(roles).map((text) => note('columns', `left out ${text}`)),
+      ...listColumnRoles(choice),
       ...setFields('dataset', order.fields, order.reasons),
       ...declareMissing(
         inputs.flatMap(({ columns }) => columns),
@@ -59,7 +61,7 @@ export function proposeForColumns(source: ProfiledSource, flags: TargetFlags, mo
       ...describeInputs(inputs, source),
       set('model.outputs', [target.output], target.reason),
       ...proposeScoring(target, order, isSeries),
-      ...listRemarks(source, choice),
+      ...listRemarks(source, choice, flags),
     ],
   }
   if (model) return extend(proposal, () => fitOutput(model, target))
@@ -83,15 +85,24 @@ function listUsed({ columns }: ProfiledSource, { target, inputs, all, order }: C
   }
 }
 
-function listRemarks(source: ProfiledSource, choice: ColumnChoice): Remark[] {
+function listRemarks(source: ProfiledSource, choice: ColumnChoice, flags: TargetFlags): Remark[] {
   const { target, inputs, order } = choice
   const { used, label, compared, groups } = listUsed(source, choice)
   const nodes = [...source.nodes.keys()]
+  const asked = askAboutRoles(
+    choice,
+    (flags.group ?? flags.given?.settings.groupBy ?? flags.epsilon) !== undefined,
+  )
+  const { guess } = order
+  const isCovered = !guess?.question && asked.some(({ subject }) => subject === guess?.subject)
   const listed = [...used.filter(hasCategories), ...(label && target.classes ? [label] : [])]
   return [
     ...noteGuesses(inputs),
-    ...noteDoubts(used, label, nodes.length),
+    ...noteUnlabeled(label, nodes.length),
+    ...noteWindow(choice, flags),
+    ...(guess && !isCovered ? [guess] : []),
     ...order.warnings,
+    ...asked,
     ...warnOfCopies(compared.filter(hasRows), groups),
     ...listed.flatMap((column) => warnOfDisagreement(column, nodes, column === label, source.adviseMapping)),
     ...warnOfDistantTest(compared, nodes.length),
@@ -102,6 +113,18 @@ function listRemarks(source: ProfiledSource, choice: ColumnChoice): Remark[] {
     // The groups of a series are mostly machines.
     ...describeListed(listed, order.holdsOutGroups ? groups : []),
   ]
+}
+
+function noteWindow({ inputs, target }: ColumnChoice, { window: given }: TargetFlags): Remark[] {
+  const rows = inputs.find(({ window }) => window)?.window?.rows
+  if (given !== undefined) return []
+  if (rows !== undefined)
+    return [
+      note('window', `a sample is the last ${rows} rows of a series`, { flag: '--window ROWS changes that' }),
+    ]
+  const flag =
+    'to show it the readings before that too, start again with --window ROWS, which leaves out categories'
+  return target.output.later ? [note('window', 'the model sees only one reading', { flag })] : []
 }
 
 /** Without times, a window would span the rows that lack a label. Under a rule, these rows keep their place. */

@@ -20,6 +20,8 @@ export interface ProfiledSource {
   readonly examinedRows: number
   /** Whether the profiles may omit missing values. */
   readonly mayLack: boolean
+  /** Whether the rows are a short excerpt of those that will be trained on. */
+  readonly isExcerpt?: boolean
   /** Says how a node can replace the values of a column. */
   readonly adviseMapping?: (column: string) => string
   /** What reading the source has decided. */

@@ -48,7 +48,7 @@ export function isDiscrete({ kind, isInteger, size }: RowProfile): boolean {
   if (size !== undefined) return false
   return kind === 'number' || kind === 'constant'
     ? isInteger
-    : ['category', 'identifier', 'text'].includes(kind)
+    : ['category', 'identifier', 'counter', 'text'].includes(kind)
 }
 
 /** Returns the likeliest column first. */
@@ -168,4 +168,10 @@ export function isConstantWithin({ cells }: RowProfile, group: RowProfile): bool
       return known.get(key) === text
     })
   })
+}
+
+/** Whether each of many values belongs to one node, as its patients or its staff do. */
+export function staysOnNodes(column: RowProfile): boolean {
+  const layout = describeLayout(column)
+  return layout.distinct >= Math.max(MANY_SUBJECTS, FEW_SUBJECTS * layout.sizes.length) && areApart(layout)
 }

@@ -1,7 +1,9 @@
 // Chooses how many consecutive rows make a sample.
 import { listSteps } from '#data-readers/cells/table.ts'
-import { getQuantile, type Order } from './order.ts'
+import { countValues, type Input } from './inputs.ts'
+import { getQuantile, hasRepeatedTimes, type Order } from './order.ts'
 
+const MAX_WINDOW_VALUES = 32_768
 const DAY_MS = 86_400_000
 const WINDOW_ROWS = { daily: 14, monthly: 12, other: 24 }
 const MIN_WINDOWS_PER_SERIES = 5
@@ -10,10 +12,37 @@ const GAP_STEPS = 1.5
 /** If gaps are frequent, as weekends are in business days, skipping their windows would leave too few. */
 const MAX_SKIPPED_WINDOWS = 0.25
 
+/** A window of 0 rows is free to choose. `rows` is the value of `--window`. */
+export function withWindow(
+  input: Input,
+  order: Order,
+  { rows: wanted, isExcerpt }: { readonly rows: number | undefined; readonly isExcerpt: boolean },
+): Input {
+  const { window, columns } = input
+  const fixed = window ? window.rows : 1
+  if (wanted !== undefined && fixed > 0 && fixed !== wanted)
+    throw new Error(
+      `--window ${wanted}: --model takes ${fixed} ${fixed === 1 ? 'row' : 'rows'} of these columns; remove --window`,
+    )
+  if (!window) return input
+  const most = Math.floor(MAX_WINDOW_VALUES / countValues(columns, 'index'))
+  if (wanted !== undefined && wanted > most)
+    throw new Error(
+      `--window ${wanted}: a window has at most ${MAX_WINDOW_VALUES} values, which are ${most} rows of these columns`,
+    )
+  const chosen = chooseWindow(order, { most, wanted, isExcerpt })
+  return { ...input, window: { ...window, ...chosen, ...(fixed > 0 && { rows: fixed }) } }
+}
+
+/** Whether each node has a series of several windows, and no series has two rows at one time. */
+export function fitsWindow({ series, shortestNode = Infinity }: Order, rows: number): boolean {
+  return shortestNode >= MIN_WINDOWS_PER_SERIES * rows && !hasRepeatedTimes(series)
+}
+
 /** A window covers a day of hourly rows, two weeks of daily rows or a year of monthly rows, if the series are long enough. */
-export function chooseWindow(
+function chooseWindow(
   { series }: Order,
-  maximumRows: number,
+  { most, wanted, isExcerpt }: { most: number; wanted: number | undefined; isExcerpt: boolean },
 ): { rows: number; maximumGapSeconds?: number } {
   const steps = series
     .flatMap((times) => listSteps(times.toSorted((one, other) => one - other)))
@@ -23,8 +52,8 @@ export function chooseWindow(
   const isMonthly = days >= 28 && days <= 31
   const usual = WINDOW_ROWS[days === 1 ? 'daily' : isMonthly ? 'monthly' : 'other']
   const medianRows = getQuantile(series.map(({ length }) => length))
-  const longest = series.length > 0 ? Math.floor(medianRows / MIN_WINDOWS_PER_SERIES) : usual
-  const rows = Math.max(1, Math.min(usual, longest, maximumRows))
+  const longest = series.length > 0 && !isExcerpt ? Math.floor(medianRows / MIN_WINDOWS_PER_SERIES) : usual
+  const rows = wanted ?? Math.max(1, Math.min(usual, longest, most))
   const gapMs = GAP_STEPS * step
   const skipped = rows * steps.filter((other) => other > gapMs).length
   return { rows, ...(skipped < steps.length * MAX_SKIPPED_WINDOWS && { maximumGapSeconds: gapMs / 1000 }) }

@@ -2,13 +2,13 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { readCampaignFolder } from '#local/folder/campaign-folder.ts'
+import { getType } from '#federation/campaign-types.ts'
+import { readCampaignFolder, readFolderManifests } from '#local/folder/campaign-folder.ts'
 import {
   buildProfileEnv,
   desiredConfigKey,
   listDataVolumes,
 } from '#operator/federated-round/training-pod/profile-config.ts'
-import { getType } from '#federation/campaign-types.ts'
 import { getCandidates } from '#simulation/candidates.ts'
 import type { InitFlags } from '../flags.ts'
 import { init } from '../init.ts'
@@ -70,7 +70,7 @@ it.each([
 ])('labels $name from a log, and reports what matches', async ({ flags }) => {
   const output = await run(flags())
   expect(output).toContain('classification (ok, fails)')
-  expect(output).toContain("note: 4 of the log's 6 events have readings")
+  expect(output).toContain("note: 3 of the log's 6 events have samples")
   expect(output).toContain('warning: the log names machines that have no readings: "Fan 7"\n')
   const folder = await readCampaignFolder(join(dir, 'pumps'), {})
   const [pod] = getCandidates(folder, folder.rounds[0]!).values()
@@ -95,10 +95,39 @@ it('joins by the columns that are named like machines, and counts rows that it c
   const events = write('log.csv', ['id,priority,asset_id,opened', ...orders])
   const output = await run({ data: [write('a.csv', readings)], nodes: 1, events, within: 7200 })
   expect(output).toContain('  groups  pump\n')
-  expect(output).toContain("19 of the log's 20 events")
+  expect(output).toContain("17 of the log's 20 events")
   expect(output).toContain('1 rows of the log lack a valid time')
   expect(output).not.toContain('u0000')
 })
+
+const withMode = (lines: readonly string[]): string[] =>
+  lines.map((line, row) => `${line},${row === 0 ? 'mode' : ['auto', 'hand', 'test'][row % 3]}`)
+
+it.each([
+  { name: 'numbers', flags: {}, rows: 24 },
+  { name: 'a given length', flags: { window: 6 }, rows: 6 },
+  { name: 'a length of one row', flags: { window: 1 }, rows: undefined },
+  { name: 'a category', change: withMode, flags: {}, rows: undefined, said: 'with --window ROWS' },
+  {
+    name: 'a category and a length',
+    change: withMode,
+    flags: { window: 6 },
+    rows: 6,
+    said: 'takes only numbers',
+  },
+  { name: 'a node with few rows', hours: 20, flags: {}, rows: undefined, said: 'with --window ROWS' },
+])(
+  'proposes a window of $rows rows for $name',
+  async ({ flags, rows, hours, said = '', change = (lines: string[]) => lines }) => {
+    const data = [
+      write('a.csv', change(listReadings(['P1', 'P2']))),
+      write('b.csv', change(listReadings(['P3'], hours))),
+    ]
+    expect(await run({ data, ...flags })).toContain(said)
+    const { models } = (await readFolderManifests(join(dir, 'pumps'))).found
+    expect(models[0]?.spec.inputs?.[0]?.window?.rows).toBe(rows)
+  },
+)
 
 it.each<[Partial<InitFlags>, string]>([
   [{ data: ['mqtt+ssl://me:hidden@host/a'] }, '--data: expected mqtt://'],

@@ -27,7 +27,7 @@ export async function reportMatches(path: string): Promise<Remark[]> {
   if (!first) return []
   const known = new Set(all.flatMap((matches) => matches.known))
   const { size } = new Set(all.flatMap(({ found }) => [...found]))
-  const counts = `${size} of the log's ${first.rows + first.unusable} events have readings of their machine within --within before them, and ${failing} samples fail`
+  const counts = `${size} of the log's ${first.rows + first.unusable} events have samples of their machine within --within before them, and ${failing} samples fail`
   const remedy =
     size > 0
       ? 'add --set events.log.completeUntil=FileTime if the log is up to date'

@@ -4,13 +4,14 @@ import { toId } from '#data-readers/windows/group-spelling.ts'
 import { SECRET_KEYS, toSecret } from '#edge-agent/collector/sources/secret.ts'
 import { formatCommand } from '#local/folder/trainers.ts'
 import { getErrorMessage } from '#util/errors.ts'
+import { explainSubject, toRole } from '../columns/list-roles.ts'
 import { readSignature } from '../columns/match-model.ts'
 import { getQuantile } from '../columns/order.ts'
 import { formatCells, type Profile } from '../columns/profile.ts'
 import { proposeForColumns } from '../columns/propose.ts'
 import { profileTables, type RowSource } from '../columns/source.ts'
 import { describeClasses, findColumn } from '../columns/target.ts'
-import { type Decision, explain, type FieldPath, note, type Remark, set, warn } from '../decisions.ts'
+import { type Decision, explain, type FieldPath, note, set, warn } from '../decisions.ts'
 import { countEvents, type EventLog, listIds, matchMachines, readEventLog } from '../events/log.ts'
 import { linkLog, proposeEvents, toEventTarget } from '../events/propose.ts'
 import { warnOfUnknown } from '../events/report.ts'
@@ -56,7 +57,7 @@ export async function listen(name: string, request: Request, context: InitContex
         observed,
       ),
     )
-  const source = profileTables({ nodes: toTables(observed), location: {} })
+  const source = { ...profileTables({ nodes: toTables(observed), location: {} }), isExcerpt: true }
   const live = { endpoint, observed, source, log }
   return async (_name, answered, model) =>
     await Promise.resolve({
@@ -132,7 +133,9 @@ function proposeModel(
   const { source, observed, log } = live
   const label = findLabel(live, request)
   const flag = label && isFlag(label, request) ? label : undefined
-  const ignore = request.ignore?.map((text) => findProperty(live, '--ignore', text).name) ?? []
+  const rename = (list: 'ignore' | 'category' | 'number'): string[] =>
+    request[list]?.map((text) => findProperty(live, `--${list}`, text).name) ?? []
+  const ignore = rename('ignore')
   if (label && ignore.includes(label.name))
     throw new Error(`--ignore names the label ${label.name}; remove it there`)
   const { calendar } = request.given.settings
@@ -143,12 +146,19 @@ function proposeModel(
   const decisions = [
     ...observed.notes.map((text) => note('', text)),
     ...observed.warnings.map((text) => warn('', text)),
-    ...warnOfUnchanged(flag),
+    ...describeFlag(flag),
   ]
   try {
     return proposeForColumns(
       { ...source, columns: source.columns.filter((column) => column !== flag), target, decisions },
-      { ...request, label: flag ? undefined : label?.name, ignore, given },
+      {
+        ...request,
+        label: flag ? undefined : label?.name,
+        ignore,
+        category: rename('category'),
+        number: rename('number'),
+        given,
+      },
       model && readSignature(model),
     )
   } catch (error) {
@@ -157,13 +167,17 @@ function proposeModel(
   }
 }
 
-function warnOfUnchanged(flag: Profile | undefined): Remark[] {
-  if (!flag || flag.values.size > 1) return []
-  return [
-    warn(flag.name, `${flag.name} did not change while init listened`, {
-      choice: 'its classes 0 and 1 are a guess',
-    }),
-  ]
+function describeFlag(flag: Profile | undefined): Decision[] {
+  if (!flag) return []
+  const role = toRole(flag.name, {
+    choice: 'label',
+    evidence: 'a flag, with the classes 0 and 1',
+    flag: '--task',
+  })
+  const unchanged = warn(flag.name, `${flag.name} did not change while init listened`, {
+    choice: 'its classes 0 and 1 are a guess',
+  })
+  return flag.values.size > 1 ? [role] : [role, unchanged]
 }
 
 function withHints(problem: string, { notes, warnings }: ProposedSensor): string {
@@ -209,6 +223,7 @@ function proposeCollection(
   const { decisions, properties } = encodeWords(
     draft.model,
     observed.fields.map(({ property }) => property).filter((each) => !ignored.has(each.name)),
+    observed.sensor.fields.stepSeconds !== undefined,
   )
   const { mqtt, opcua, stepSeconds, ...others } = observed.sensor.fields
   const secretRef = endpoint.secret.size > 0 ? { name } : undefined
@@ -217,6 +232,8 @@ function proposeCollection(
   const timeZone = given.settings.time?.timeZone
   return [
     ...decisions,
+    toRole(TIME, { choice: 'time', evidence: 'the time of each reading' }),
+    toRole(DEVICE, { ...explainSubject(false), ...(opcua && { flag: '--browse' }) }),
     set('sensor', { name, ...connection, ...others, stepSeconds, properties }),
     ...Object.entries(observed.sensor.comments).map(([path, text]) =>
       explain(`sensor.${path}` as FieldPath, text),

@@ -1,8 +1,9 @@
 // Presents collected rows as the tables of `init`, and fits its proposal to a sensor, which stores only numbers.
 import { type ColumnTable, toCells } from '#data-readers/cells/table.ts'
 import { normalizeClass } from '#data-readers/table/classes.ts'
+import { quote } from '#data-readers/table/diagnosis.ts'
 import type { Row } from '#edge-agent/collector/row.ts'
-import { type Decision, type ModelFields, set } from '../decisions.ts'
+import { type Decision, type ModelFields, set, warn } from '../decisions.ts'
 import type { PropertyFields, ProposedSensor } from './sensor.ts'
 
 export const TIME = 'time'
@@ -38,13 +39,24 @@ export function toTables({ rows, fields }: ProposedSensor): Map<string, ColumnTa
 export function encodeWords(
   { inputs = [], outputs = [] }: ModelFields,
   all: readonly PropertyFields[],
+  hasSteps: boolean,
 ): { decisions: Decision[]; properties: PropertyFields[] } {
   const hasWords = new Set(all.flatMap(({ name, values }) => (values ? name : [])))
   /** By property: the words that 0, 1, 2… stand for. */
   const codes = new Map<string, readonly string[]>()
+  /** The categories that arrive as numbers. */
+  const numbered = new Set<string>()
   const ofInputs = inputs.flatMap(({ columns = [] }, at) =>
-    columns.flatMap(({ name, categories }, place) => {
-      if (!hasWords.has(name) || !categories) return []
+    columns.flatMap(({ name, categories }, place): Decision | [] => {
+      if (!categories) return []
+      if (!hasWords.has(name)) {
+        numbered.add(name)
+        return warn(
+          name,
+          `init heard ${categories.length} values of ${quote(name)}, and a node does not train if it has another one`,
+          { flag: 'add all that can occur to its categories in the EdgeModel' },
+        )
+      }
       codes.set(name, categories)
       return set(`model.inputs.${at}.columns.${place}.categories`, [...categories.keys()].map(String))
     }),
@@ -60,6 +72,8 @@ export function encodeWords(
   })
   const properties = all.flatMap((property) => {
     const words = codes.get(property.name)?.map(normalizeClass)
+    // The mean of two codes is no code.
+    if (hasSteps && numbered.has(property.name)) return { ...property, aggregate: 'Last' as const }
     if (!property.values) return property
     const values = property.values
       .map(({ text }) => ({ text, value: words?.indexOf(normalizeClass(text)) ?? -1 }))

@@ -93,10 +93,13 @@ async function listSets(flags: Request): Promise<{ sets: MediaSet[]; test?: Medi
   return { sets: sets.filter((set) => set !== found), test: found }
 }
 
-function checkFlags({ splitBy, horizon, ignore, sheet, task }: InitFlags): void {
-  if ((splitBy ?? horizon ?? ignore ?? sheet) !== undefined || task === 'forecast')
+function checkFlags({ splitBy, horizon, ignore, sheet, task, category, number, window }: InitFlags): void {
+  if (
+    (splitBy ?? horizon ?? ignore ?? sheet ?? category ?? number ?? window) !== undefined ||
+    task === 'forecast'
+  )
     throw new Error(
-      '--sheet, --ignore, --split-by, --horizon and --task forecast apply only to tables; split images or audio with --nodes',
+      '--sheet, --ignore, --category, --number, --window, --split-by, --horizon and --task forecast apply only to tables; split images or audio with --nodes',
     )
 }
 

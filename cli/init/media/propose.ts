@@ -7,6 +7,7 @@ import { formatList } from '#util/text/shorten.ts'
 import type { Grouping } from '../columns/grouping.ts'
 import { chooseGroup } from '../columns/groups.ts'
 import { describeColumn } from '../columns/inputs.ts'
+import { explainInput, explainLabel, explainSubject, toRole } from '../columns/list-roles.ts'
 import {
   countScores,
   fitOutput,
@@ -15,7 +16,7 @@ import {
   type Port,
   type Signature,
 } from '../columns/match-model.ts'
-import { formatNames, listNames, type Profile, type RowProfile } from '../columns/profile.ts'
+import { listNames, type Profile, REASONS, type RowProfile } from '../columns/profile.ts'
 import { proposeScoring, type TargetFlags } from '../columns/target.ts'
 import {
   type DatasetFields,
@@ -62,13 +63,18 @@ export function proposeForMedia(name: string, data: Media, flags: TargetFlags, m
   const layout = chooseLayout(layouts, flags)
   const { labels } = layout
   const { target, notes, labelColumns, ...goal } = chooseGoal(layout, layouts, flags, countScores(model))
-  const { group, omitted, warnings } = findGroup(goal.columns, data, layout, flags)
+  const { group, omitted, warnings, guess } = findGroup(goal.columns, data, layout, flags)
   const columns = goal.columns.filter(
     ({ name }) => name !== group?.name && !omitted.some((each) => each.name === name),
   )
   const inputs = describeInputs(data.medium, columns, model)
-  const unused = goal.columns.filter(({ name }) => !inputs.used.includes(name) && name !== group?.name)
   const groupBy = group ? [group.name] : flags.given?.settings.groupBy
+  const explainRole = (column: Profile): ReturnType<typeof explainInput> => {
+    if (groupBy?.includes(column.name)) return explainSubject(true)
+    // The flags for a table's columns do not apply here.
+    if (inputs.used.includes(column.name)) return { ...explainInput(column), flag: undefined }
+    return { choice: 'left out', evidence: REASONS.number }
+  }
   const scoring = (): Decision[] => [
     set('model.outputs', [target.output], target.reason),
     ...proposeScoring(target, { fields: {}, holdsOutGroups: groupBy !== undefined }, false),
@@ -84,10 +90,10 @@ export function proposeForMedia(name: string, data: Media, flags: TargetFlags, m
       ...inputs.decisions,
       ...(labels.type === 'Masks' ? describeMasks(layouts, model) : scoring()),
       ...listLayoutNotes(data, flags).map((text) => note('layout', text)),
-      ...(unused.length > 0
-        ? [note('columns', `left out ${formatNames(unused)}: the model has no input for it`)]
-        : []),
+      ...(layout.table && target.label ? [toRole(target.label.name, explainLabel(target))] : []),
+      ...goal.columns.map((column) => toRole(column.name, explainRole(column))),
       ...describeClassOrder(layout.output?.classes ? [] : target.classes),
+      ...(guess ? [guess] : []),
       ...warnings,
     ],
   }

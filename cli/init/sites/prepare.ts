@@ -56,13 +56,14 @@ export async function prepareSites(
   return { proposal: { ...proposal, groups, siteDataset: [...sites.values()][0]?.name ?? name }, entries: [] }
 }
 
-function checkFlags({ test, sheet, splitBy, nodes, horizon, task, given }: Request): void {
+function checkFlags({ test, sheet, splitBy, nodes, horizon, window, task, given }: Request): void {
   const flags = {
     '--test': test,
     '--sheet': sheet,
     '--split-by': splitBy,
     '--nodes': nodes,
     '--horizon': horizon,
+    '--window': window,
   }
   const refused = [
     ...Object.entries(flags).flatMap(([flag, value]) => (value === undefined ? [] : flag)),

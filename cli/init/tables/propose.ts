@@ -3,13 +3,14 @@ import { convertCells } from '#data-readers/cells/convert.ts'
 import type { ColumnTable } from '#data-readers/cells/table.ts'
 import { withoutUnits } from '#data-readers/cells/units.ts'
 import { toLooseName } from '#data-readers/table/match-columns.ts'
+import { explainSubject, TIME_ROLE, toRole } from '../columns/list-roles.ts'
 import type { Signature } from '../columns/match-model.ts'
 import { listNames, type Profile, profileColumns, type RowProfile } from '../columns/profile.ts'
 import { proposeForColumns } from '../columns/propose.ts'
 import { proposeQuality, QUALITY_NAME } from '../columns/quality.ts'
 import { type ProfiledSource, profileTables, type Tables } from '../columns/source.ts'
 import type { Target } from '../columns/target.ts'
-import { note, type Remark, set, warn } from '../decisions.ts'
+import { explain, note, type Remark, set, warn } from '../decisions.ts'
 import { filterRows, markKept } from '../files/filter-rows.ts'
 import { extend, type Proposal, type Step } from '../proposal.ts'
 import { applySettings, type Request, type Settings } from '../settings.ts'
@@ -101,19 +102,35 @@ function profileLongTable(
   const tags = listNames(profile(wide).filter(({ values }) => values.size > 1))
   const { order, fields, remark } = describeLongTable(columns, long, { ...flags, settings, tags })
   const source = profileTables(mapTables(wide, (table) => convertCells(table, settings)))
+  const { time, groupBy = [] } = order.fields
+  const roles = columns.flatMap(({ name }) => {
+    if (name === long.tag.name || name === long.value.name) return []
+    if (name === time?.column || name === time?.timeOfDayColumn) return toRole(name, TIME_ROLE)
+    return toRole(
+      name,
+      groupBy.includes(name)
+        ? explainSubject(false)
+        : { choice: 'left out', evidence: 'neither the tag nor the value of a long table' },
+    )
+  })
   const withoutRows = ({ cells: _cells, testCells: _testCells, ...column }: RowProfile): Profile => column
   return {
     source: {
       ...source,
       order,
       columns: source.columns.map(withoutRows),
-      decisions: [remark, ...source.decisions],
+      decisions: [remark, ...roles, ...source.decisions],
     },
     step: ({ dataset, model: { inputs = [] } }) => [
       ...applySettings(dataset, { settings: fields, removed: [] }),
       // The gaps between readings say nothing about those between steps.
       ...inputs.flatMap(({ window }, at) =>
-        window ? set(`model.inputs.${at}.window.maximumGapSeconds`, undefined) : [],
+        window
+          ? [
+              set(`model.inputs.${at}.window.maximumGapSeconds`, undefined),
+              explain(`model.inputs.${at}.window`, `A sample is the last ${window.rows} steps.`),
+            ]
+          : [],
       ),
     ],
   }

@@ -3,7 +3,7 @@ import { type ColumnTable, selectRows, shuffle } from '#data-readers/cells/table
 import { isMissing } from '#data-readers/table/missing.ts'
 import { parseTimeOfDay } from '#data-readers/time/parse-time.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
-import { createParser } from '../columns/profile.ts'
+import { createParser } from '../columns/notations.ts'
 import { findColumn } from '../columns/target.ts'
 import type { DatasetFields } from '../decisions.ts'
 import type { Draft } from '../proposal.ts'
