@@ -36,9 +36,21 @@ describe('--model trees', () => {
   it('describes the data as for the network, whose output recommends trees', async () => {
     const trees = await write({ model: 'trees' })
     const network = await write({})
-    expect(trees.model).toEqual(network.model)
+    expect(trees.model).toMatchObject(network.model ?? {})
     expect([trees, network].map(({ text }) => text.includes('with --model trees'))).toEqual([false, true])
     expect(readModel(trees.read('model.onnx')).nodes.map(({ op }) => op)).toEqual(['Gemm', 'Identity'])
+  })
+
+  it('gives every input a rule for gaps, and tolerates new categories of inputs but no new class', async () => {
+    const { model, read } = await write({ model: 'trees' })
+    expect(model?.inputs?.[0]?.columns?.map(({ missing }) => missing?.type)).toEqual([
+      'Mean',
+      'Mean',
+      'NoCategory',
+    ])
+    expect(String(read('manifests/device-profile.yaml'))).toMatch(
+      /columns:\n +- \{name: state, whenUnknown: Missing\}\n$/,
+    )
   })
 
   it('balances a rare class, and says what the probabilities then mean', async () => {

@@ -1,9 +1,11 @@
 // Proposes a campaign that grows boosted trees.
 import { TREE_FIELDS } from '#federation/trees/settings.ts'
 import { sum } from '#util/sum.ts'
-import { formatCells } from '../columns/profile.ts'
+import { withFillValue } from '../columns/inputs.ts'
+import { formatCells, listNames } from '../columns/profile.ts'
 import { type Decision, explain, note, type Remark, set, warn } from '../decisions.ts'
 import type { Draft } from '../proposal.ts'
+import { applySettings } from '../settings.ts'
 
 const TREES = { usual: 100, most: 300 }
 /** From this many rows on, trees often still improve after 100 rounds. Otherwise until.patience ends the campaign. */
@@ -13,6 +15,8 @@ const LARGE_NODE_ROWS = 800
 /** The default of `trainer.trees.minMembers`. */
 const MIN_MEMBERS = 3
 
+/** The most entries that a data set's `columns` can have. */
+const MAX_RULES = 256
 const SOURCE =
   'The campaign takes only the inputs and the output of this model, and replaces the rest by a tree ensemble.\nOn a cluster, kubectl apply -k puts the file into this ConfigMap.'
 const TREND = warn(
@@ -34,6 +38,7 @@ export function proposeTrees(draft: Draft): Decision[] {
     ...warnOfLeaves(draft),
     ...(rows.size < MIN_MEMBERS ? PLAIN : proposeMasks(rows.size)),
     ...(task === 'forecast' && !model.outputs?.[0]?.classes ? [TREND] : []),
+    ...proposeGaps(draft),
     ...proposeWeights(draft),
     ...proposeHoldout(draft),
   ]
@@ -96,6 +101,35 @@ function proposeMasks(nodes: number): Decision[] {
     ),
     set('campaign.completion', { minUpdates }, quorum),
     ...(nodes === MIN_MEMBERS ? [all] : []),
+  ]
+}
+
+/** Trees send a missing value to one side of each split, so a gap or a new category need not cost a prediction. */
+function proposeGaps({ model: { inputs: [input] = [] }, dataset, sensor }: Draft): Decision[] {
+  const { columns = [] } = input ?? {}
+  const derived = new Set<unknown>(Object.values(dataset.calendar ?? {}))
+  const filled = columns.flatMap((column, place) => {
+    if (column.missing || derived.has(column.name)) return []
+    // A mean needs a survey, which a column with a fixed scale does not.
+    const center = column.scale?.fixed?.center
+    const { missing } =
+      center === undefined
+        ? withFillValue(column)
+        : { missing: { type: 'Fixed' as const, fixed: { value: center } } }
+    return set(`model.inputs.0.columns.${place}.missing`, missing)
+  })
+  const names = listNames(columns.filter(({ categories }) => categories))
+  // A collector itself drops the words that it does not know, and sites have their own setting.
+  if (names.length === 0 || sensor || dataset.columns?.some(({ whenUnknown }) => whenUnknown)) return filled
+  const listed = names.length + (dataset.columns?.length ?? 0) > MAX_RULES ? ['*'] : names
+  const rules = listed.map((name) => ({ name, whenUnknown: 'Missing' as const }))
+  return [
+    ...filled,
+    ...applySettings(dataset, { settings: { columns: rules }, removed: [] }),
+    explain(
+      'dataset.columns',
+      'With whenUnknown, a new category counts as missing, and still gets a prediction.',
+    ),
   ]
 }
 
