@@ -81,6 +81,22 @@ it.each([
   },
 )
 
+it.each([
+  { first: 'DBIRTH/gw/press', death: 'NDEATH/gw', want: null },
+  { first: 'DDATA/gw/press', death: 'NDEATH/gw', want: null },
+  { first: 'DDATA/gw/press', death: 'DDEATH/gw/press', want: null },
+  { first: 'NDATA/gw', death: 'NDEATH/gw', want: null },
+  { first: 'DBIRTH/gw/press', death: 'NDEATH/other', want: 20 },
+])('has the value $want for a sparkplugId after $first and $death', ({ first, death, want }) => {
+  const metric = (name: string) => rawSparkplugPayload([{ name, datatype: 10, doubleValue: 20 }])
+  const messages: Sent[] = [
+    [`spBv1.0/plant/${first}`, metric('a')],
+    [`spBv1.0/plant/${death}`, rawSparkplugPayload([])],
+    [`spBv1.0/plant/${first}`, metric('b')],
+  ]
+  expect(collectRows('spBv1.0/plant/#', messages, { device: 'sparkplugId' }).at(-1)).toEqual([want, 20])
+})
+
 it('carries the earlier value into an unfinished time step when a newer retained value arrives', () => {
   const rows: Row['values'][] = []
   const properties = [{ name: 'a', carryForwardSeconds: 3600 }, { name: 'b' }]

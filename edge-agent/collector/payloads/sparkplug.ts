@@ -56,6 +56,8 @@ export class SparkplugDecoder {
   readonly #prefixes: ReadonlySet<string>
   readonly #sessions = new LruMap<Session>()
   readonly #births = new LruMap<Birth>()
+  /** The devices that may have values, by their key. */
+  readonly #devices = new LruMap<Address>()
   readonly #requestedMs = new LruMap<number>()
 
   constructor(context: DecoderContext) {
@@ -67,15 +69,16 @@ export class SparkplugDecoder {
   }
 
   decode(message: Message): Entry[] {
-    const address = parseTopic(message.topic)
+    const address = parseSparkplugTopic(message.topic)
     const payload = decodePayload(message.payload)
     if (address.kind === 'DEATH' && address.device === undefined) return this.#endSession(address, payload)
     const session = this.#advanceSession(address, payload, message)
     if (address.kind === 'DEATH') {
       const names = this.#births.get(address.key)?.datatypes.keys()
       this.#births.delete(address.key)
-      return toDeathEntries(address, names)
+      return this.#toDeathEntries([address], names)
     }
+    if (address.device !== undefined) this.#devices.set(address.key, address)
     if (address.kind === 'BIRTH') this.#births.set(address.key, this.#readBirth(payload, session))
     const birth = this.#births.get(address.key)
     const values = this.#readValues(payload, address, birth?.session === session ? birth : undefined)
@@ -94,7 +97,25 @@ export class SparkplugDecoder {
     // The broker may deliver an old connection's will message after the new connection's birth.
     if (session?.bdSeq !== undefined && session.bdSeq !== getBdSeq(payload)) return []
     this.#sessions.delete(address.nodeKey)
-    return toDeathEntries(address, session?.declared)
+    const devices = [...this.#devices.values()].filter(({ nodeKey }) => nodeKey === address.nodeKey)
+    for (const { key } of devices) this.#devices.delete(key)
+    return this.#toDeathEntries([address, ...(this.#hasOwnRows ? devices : [])], session?.declared)
+  }
+
+  /** Otherwise several senders may share a row, and a death must end only the metrics that its sender has declared. */
+  get #hasOwnRows(): boolean {
+    return this.#context.sensor.device === ID_FIELD
+  }
+
+  /** The specification requires a host to mark the metrics as stale. An edge node's death includes its devices. */
+  #toDeathEntries(dead: readonly Address[], declared: Iterable<string> = []): Entry[] {
+    const fields = Object.fromEntries(
+      [...(this.#hasOwnRows ? this.#selected : declared)].map((name) => [name, null]),
+    )
+    return dead.map((address) => ({
+      content: { ...fields, [ID_FIELD]: toSparkplugId(address) },
+      isDeath: true,
+    }))
   }
 
   #advanceSession(address: Address, payload: Payload, message: Message): Session {
@@ -161,15 +182,21 @@ export class SparkplugDecoder {
     }))
   }
 
-  #requestRebirth({ group, node, nodeKey }: Address, { reply, arrivedMs }: Message): void {
+  #requestRebirth(address: Address, { reply, arrivedMs }: Message): void {
+    const { nodeKey } = address
     const sinceMs = Math.abs(arrivedMs - (this.#requestedMs.get(nodeKey) ?? -Infinity))
     if (this.#context.sensor.requestRebirth === false || sinceMs < REBIRTH_INTERVAL_MS) return
     this.#requestedMs.set(nodeKey, arrivedMs)
-    reply?.(`${NAMESPACE}/${group}/NCMD/${node}`, encodeRebirthRequest(arrivedMs))
+    reply?.(toRebirthTopic(address), encodeRebirthRequest(arrivedMs))
   }
 }
 
-function parseTopic(topic: string): Address {
+export function toRebirthTopic({ group, node }: Pick<Address, 'group' | 'node'>): string {
+  return `${NAMESPACE}/${group}/NCMD/${node}`
+}
+
+/** Throws PayloadError unless the topic is that of a birth, data or a death. */
+export function parseSparkplugTopic(topic: string): Address {
   const match = TOPIC.exec(topic)
   if (!match) {
     if (OTHER_TOPIC.test(topic))
@@ -183,12 +210,6 @@ function parseTopic(topic: string): Address {
 
 function toSparkplugId({ key }: Address): string {
   return key.replaceAll('/', ':')
-}
-
-/** The specification requires a host to mark the declared metrics as stale after a death message. */
-function toDeathEntries(address: Address, names: Iterable<string> = []): Entry[] {
-  const fields = Object.fromEntries([...names].map((name) => [name, null]))
-  return [{ content: { ...fields, [ID_FIELD]: toSparkplugId(address) }, isDeath: true }]
 }
 
 function getBdSeq({ metrics }: Payload): Metric['value'] {
