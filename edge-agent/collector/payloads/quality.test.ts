@@ -35,3 +35,17 @@ it.each([
   expect(send('traffic/a1/minute', JSON.stringify(message)).map(({ values }) => values)).toEqual(want)
   expect(details).toHaveLength(want[0]?.length === 1 ? 0 : 1)
 })
+
+it.each([
+  { status: {}, want: [[0]] },
+  { status: { Status: 'running' }, want: [[0]] },
+  { status: { Status: 3 }, want: [[0]] },
+  { status: { Status: 2 ** 31 }, want: [] },
+  { status: { Status: { Symbol: 'UncertainLastUsableValue' } }, want: [] },
+  { status: { StatusCode: { Code: 2 ** 31 } }, want: [] },
+])("knows both names of OPC UA's status ($status)", ({ status, want }) => {
+  const properties = [{ name: 'speed', field: 'speed.Value.Body' }]
+  const { send } = createRecordingReader({ properties, quality: { field: 'StatusCode' } })
+  const readings = send('traffic/a1/minute', { speed: { Value: { Body: 0 }, ...status } })
+  expect(readings.map(({ values }) => values)).toEqual(want)
+})

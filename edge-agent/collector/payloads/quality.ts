@@ -4,18 +4,25 @@ import type { Entry } from './decoder.ts'
 import { getField } from './fields.ts'
 
 /** 192 is Good in OPC Classic. 0 is missing, because it means Good in OPC UA and bad everywhere else. */
-const GOOD = ['true', '1', '192', 'good']
+export const GOOD_FLAGS = ['true', '1', '192', 'good']
 /** The last name of a path. A dot within a selector separates no names. */
 const LAST_NAME = /\.[^.\]]+$/
+/** The specification of OPC UA's JSON has Status, but publishers also write StatusCode. */
+export const UA_STATUS = /^Status(?:Code)?(?:$|\.)/
+/** In an OPC UA status code, one of the two highest bits marks an uncertain or bad value. */
+export const UA_UNCERTAIN = 2 ** 30
+/** Captures the path of a DataValue, whose value may be a variant or a list. */
+const UA_VALUE = /^(.*\.|)Value(?:\.Body)?(?:\.\d+)?$/
 
 export function judgeQuality(
-  { field, good = GOOD }: NonNullable<Sensor['quality']>,
+  { field, good = GOOD_FLAGS }: NonNullable<Sensor['quality']>,
   valuePath: string,
   { content, envelope }: Entry,
 ): 'good' | 'bad' | 'unflagged' {
   const parent = LAST_NAME.exec(valuePath)
   const beside = parent ? getField(content, `${valuePath.slice(0, parent.index)}.${field}`) : undefined
-  const flag = [beside, getField(content, field), getField(envelope, field)].find(
+  const status = UA_STATUS.test(field) ? findBadStatus(content, valuePath) : undefined
+  const flag = [beside, status, getField(content, field), getField(envelope, field)].find(
     (each) => each !== undefined,
   )
   if (flag === undefined) return 'unflagged'
@@ -23,4 +30,18 @@ export function judgeQuality(
   if (typeof flag === 'object') return 'bad'
   const text = (typeof flag === 'string' ? flag.trim() : JSON.stringify(flag)).toLowerCase()
   return good.some((each) => each.toLowerCase() === text) ? 'good' : 'bad'
+}
+
+/** A good value has no status, so nobody can tell which of the two names a sender uses until a value is bad. */
+function findBadStatus(content: unknown, valuePath: string): unknown {
+  const [, parent] = UA_VALUE.exec(valuePath) ?? []
+  if (parent === undefined) return undefined
+  return ['Status', 'StatusCode']
+    .map((name) => getField(content, parent + name))
+    .find((status) => {
+      const code = getField(status, 'Code') ?? getField(status, 'Symbol') ?? status
+      return typeof code === 'string'
+        ? /^(?:Bad|Uncertain)/.test(code)
+        : typeof code === 'number' && code >= UA_UNCERTAIN
+    })
 }
