@@ -100,6 +100,7 @@ function createDataCommand(): Command {
       `how long to listen to a broker or server (default: ${DEFAULT_LISTEN_SECONDS}s)`,
       parseDuration,
     )
+    .option('--rebirth', 'Sparkplug B: publish a rebirth request to each edge node whose birth is missing')
     .option('--browse <node>', 'OPC UA: ID or name of the node below which one machine has its variables')
     .addOption(
       new Option('--security <mode>', 'OPC UA: security mode (default: SignAndEncrypt)').choices(

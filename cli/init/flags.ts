@@ -25,6 +25,7 @@ export interface InitFlags {
   /** In seconds, like `listen`. */
   readonly within?: number
   readonly listen?: number
+  readonly rebirth?: boolean
   readonly browse?: string
   readonly security?: (typeof SECURITY_MODES)[number]
   readonly secret?: string

@@ -101,7 +101,7 @@ export async function init(
 function isLive({ data, ...flags }: InitFlags): boolean {
   // A mistyped address must not be quoted as a missing file, because it may have a password.
   if (data.some((path) => /^[\w.+-]+:\/|^[^/]*:.*@/.test(path) && !existsSync(path))) return true
-  const stray = (['listen', 'browse', 'security', 'secret'] as const).find(
+  const stray = (['listen', 'rebirth', 'browse', 'security', 'secret'] as const).find(
     (flag) => flags[flag] !== undefined,
   )
   if (stray) throw new Error(`--${stray} applies only to --data mqtt://… or opc.tcp://…; remove it`)

@@ -1,5 +1,7 @@
-// Proposes to keep only the good readings, if a column rates them.
+// Tells good quality flags from bad ones, for files and messages. Proposes to keep only the good rows of a file.
+import { UA_UNCERTAIN } from '#edge-agent/collector/payloads/quality.ts'
 import { sum, sumBy } from '#util/sum.ts'
+import { type Remark, warn } from '../decisions.ts'
 import { formatCells, type Profile, toNumber } from './profile.ts'
 
 /** A name such as sleep_quality is that of a measurement. */
@@ -10,18 +12,50 @@ const RULES = {
   wide: { name: QUALITY_NAME, good: /^good/i, bad: /^(?:bad|uncertain|questionable|suspect|invalid|\d+$)/i },
   long: { name: /quality|^qc|status|valid/i, good: /^(?:good|(?:ok|valid|true)$)/i, bad: /./ },
 }
-/** In an OPC UA status code, one of the two highest bits marks an uncertain or bad value. */
-const UA_UNCERTAIN = 2 ** 30
 /** In an OPC DA quality, these bits are the status and substatus. */
 const DA_STATUS = 0xfc
 const DA_GOOD = 0xc0
 /** Good, but locally overridden. */
 const DA_OVERRIDE = 0xd8
+/** Bad and uncertain qualities are below this. Sparkplug B adds 500 for a stale value. */
+const DA_UNUSED = 0x80
+const STALE = 500
+/** These words mean nothing else. */
+const KNOWN_BAD = /^(?:bad|uncertain|questionable|suspect|invalid|false$)/i
 
 export interface Quality {
   /** Absent if the good values are unknown. */
   readonly where?: Record<string, string[]>
-  readonly warning: string
+  readonly warning: Remark
+}
+
+export interface RatedFlags {
+  readonly good: string[]
+  readonly others: string[]
+  /** Whether all others are taken to mark bad values. */
+  readonly areBad: boolean
+  /** Whether a protocol defines all others as bad, so that the flags cannot be a measurement or a state. */
+  readonly areKnown: boolean
+}
+
+export const isQualityName = (name: string, form: keyof typeof RULES): boolean => RULES[form].name.test(name)
+
+/** A code's meaning depends on the other codes: 0 is good in OPC UA, and bad in OPC Classic. */
+export function rateFlags(texts: readonly string[], form: keyof typeof RULES): RatedFlags {
+  const rules = RULES[form]
+  const isGood = findGoodCodes(texts)
+  const { good = [], others = [] } = Object.groupBy(texts, (text) =>
+    (isGood?.(toCode(text)) ?? rules.good.test(text)) ? 'good' : 'others',
+  )
+  const isKnown = (text: string): boolean => {
+    const code = toCode(text)
+    return (
+      KNOWN_BAD.test(text) ||
+      (isGood !== undefined && (code < DA_UNUSED || code === STALE || code >= UA_UNCERTAIN))
+    )
+  }
+  const areBad = isGood !== undefined || others.every((text) => rules.bad.test(text))
+  return { good, others, areBad, areKnown: others.every(isKnown) }
 }
 
 export function proposeQuality(columns: readonly Profile[], form: keyof typeof RULES): Quality | undefined {
@@ -32,37 +66,43 @@ export function proposeQuality(columns: readonly Profile[], form: keyof typeof R
   let unknown = form === 'long' ? rating[0] : undefined
   for (const column of rating) {
     const { name, values } = column
-    const isGood = findGoodCodes(column)
-    const { good = [], others = [] } = Object.groupBy(values.keys(), (text) =>
-      (isGood?.(toCode(text)) ?? rules.good.test(text)) ? 'good' : 'others',
-    )
+    const { good, others, areBad } = rateFlags([...values.keys()], form)
     const count = (texts: readonly string[]): number => sumBy(texts, (text) => values.get(text))
     if (others.length === 0) return undefined
     if (good.length > 0) unknown ??= column
-    const areBad = isGood !== undefined || others.every((text) => rules.bad.test(text))
     if (count(good) <= count(others) / 2 || !areBad) continue
     const empty = sum(column.missing.values())
     const unrated = empty > 0 ? ` and the ${empty} rows without a value` : ''
     return {
       where: { [name]: good },
-      warning: `column ${formatCells([name])} seems to rate the readings, so the ${count(others)} rows with ${formatCells(others)}${unrated} are not used; to use them, start again with --set where=null`,
+      warning: warn(name, `column ${formatCells([name])} seems to rate the readings`, {
+        choice: `the ${count(others)} rows with ${formatCells(others)}${unrated} are not used`,
+        flag: 'to use them, start again with --set where=null',
+      }),
     }
   }
   return (
     unknown && {
-      warning: `column ${formatCells([unknown.name])} may rate the readings, but all of them are used; to keep only the good ones, start again with --set where.${unknown.name}=VALUE`,
+      warning: warn(
+        unknown.name,
+        `column ${formatCells([unknown.name])} may rate the readings, but all of them are used`,
+        {
+          flag: `to keep only the good ones, start again with --set where.${unknown.name}=VALUE`,
+        },
+      ),
     }
   )
 }
 
-/** Exports also write the 32 bits of a code with a sign, or in hexadecimal. */
+/** Exports also write the 32 bits of a code with a sign, or in hexadecimal. Telegraf puts it after a text. */
 function toCode(text: string): number {
-  const code = /^0x[\da-f]+$/i.test(text) ? Number(text) : toNumber(text)
+  const [, hexadecimal] = /(?:^|\()(0x[\da-f]+)\)?$/i.exec(text) ?? []
+  const code = hexadecimal === undefined ? toNumber(text) : Number(hexadecimal)
   return code < -UA_UNCERTAIN ? code + 2 ** 32 : code
 }
 
-function findGoodCodes({ values }: Profile): ((code: number) => boolean) | undefined {
-  const codes = [...values.keys()].map(toCode)
+function findGoodCodes(texts: readonly string[]): ((code: number) => boolean) | undefined {
+  const codes = texts.map(toCode)
   if (!codes.every((code) => Number.isInteger(code) && code >= 0)) return undefined
   if (codes.some((code) => code >= UA_UNCERTAIN)) return (code) => code < UA_UNCERTAIN
   return codes.includes(DA_GOOD) ? (code) => [DA_GOOD, DA_OVERRIDE].includes(code & DA_STATUS) : undefined

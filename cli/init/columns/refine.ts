@@ -142,7 +142,7 @@ function numbersRows({ cells, testCells = [], isInteger, missing }: RowProfile):
 
 /** Whether the numbers rise evenly in each series and never start again, as an engine's cycle does for the next engine. */
 function countsUp(column: RowProfile, series: readonly Series[]): boolean {
-  if (!column.isInteger) return false
+  if (!column.isNumeric) return false
   const all = series.map(({ node, rows }) => readCounts(rows.map((row) => column.cells[node]?.[row] ?? '')))
   const long = all.filter(({ length }) => length > MIN_STEPS)
   return long.length > 0 && long.every(risesEvenly) && !restartsLater(all, series)

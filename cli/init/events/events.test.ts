@@ -115,7 +115,7 @@ it.each([
     rows: 6,
     said: 'takes only numbers',
   },
-  { name: 'a node with few rows', hours: 20, flags: {}, rows: undefined, said: 'with --window ROWS' },
+  { name: 'a node with few rows', hours: 110, flags: {}, rows: undefined, said: 'with --window ROWS' },
 ])(
   'proposes a window of $rows rows for $name',
   async ({ flags, rows, hours, said = '', change = (lines: string[]) => lines }) => {

@@ -5,6 +5,8 @@ import type { Draft } from '../proposal.ts'
 const MIN_TIMEOUT_SECONDS = 30
 const MAX_TIMEOUT_SECONDS = 86_400
 const TIMEOUT_ROWS = 5
+/** Predictions near the boundary between two classes would otherwise switch a relay with every row. */
+const HOLD_SECONDS = 60
 
 interface Context {
   readonly name: string
@@ -34,12 +36,16 @@ export function proposeActuator(
     model: name,
     dataset: name,
     ...(classes
-      ? { switchOn: { class: classes.at(-1), payload: on }, switchOff: { class: classes[0], payload: off } }
+      ? {
+          switchOn: { class: classes.at(-1), payload: on },
+          switchOff: { class: classes[0], payload: off },
+          holdSeconds: HOLD_SECONDS,
+        }
       : { setPoint: { minimum: 0, maximum: 100 } }),
     failSafe: { afterSeconds, payload: classes ? off : '0' },
   }
   const checks = classes
-    ? `It sends ${on} for the class ${JSON.stringify(classes.at(-1))}${byFrequency ? ', which was the rarest' : ''}. Check that, the target and all payloads.`
+    ? `It sends ${on} for the class ${JSON.stringify(classes.at(-1))}${byFrequency ? ', which was the rarest' : ''}. Check that, the target and all payloads.\nholdSeconds is the least time between two changes.`
     : 'Check the target, the range and the fail-safe payload.'
   return set(
     'example',

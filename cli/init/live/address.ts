@@ -2,6 +2,7 @@
 // password may be anywhere in one that does not parse.
 import { join } from 'node:path'
 import { readOptional, SECRET_KEYS } from '#edge-agent/collector/sources/secret.ts'
+import { matchesFilter, parseTopicTemplate } from '#edge-agent/collector/topic.ts'
 import { tryCall } from '#util/attempt.ts'
 import type { InitFlags } from '../flags.ts'
 
@@ -39,13 +40,31 @@ export async function parseEndpoint(flags: InitFlags): Promise<Endpoint> {
   )
   const secret = new Map([...(await readSecretDir(flags.secret)), ...inline])
   if (!isMqtt) return { address: `${scheme}://${host}${rest && `/${rest}`}`, topic: undefined, secret }
+  if (flags.rebirth && !matchesBirths(checkTopic(topic)))
+    throw new Error(
+      '--rebirth applies only to a topic that matches the births of Sparkplug B, such as spBv1.0/GROUP/#; remove it, or change the topic',
+    )
   return { address: `${scheme}://${host}`, topic: checkTopic(topic), secret }
 }
 
-function checkFlags(flags: InitFlags, isMqtt: boolean): void {
-  const stray = [...FILE_FLAGS, ...(isMqtt ? (['browse', 'security'] as const) : (['group'] as const))].find(
-    (flag) => flags[flag] !== undefined,
+/** Placeholders match any level, and a shared subscription would take messages from the group's other members. */
+export const toFilter = (topic: string): string => parseTopicTemplate(withoutShare(topic), '+').filter
+export const withoutShare = (topic: string): string => topic.replace(/^\$share\/[^/]+\//, '')
+
+/** Whether the topic matches the birth of some Sparkplug edge node or device. */
+export function matchesBirths(topic: string): boolean {
+  const filter = toFilter(topic)
+  const [, group = '', , node = '', device = ''] = filter.split('/')
+  return [`NBIRTH/${node}`, `DBIRTH/${node}/${device}`].some((rest) =>
+    matchesFilter(filter, `spBv1.0/${group}/${rest}`),
   )
+}
+
+function checkFlags(flags: InitFlags, isMqtt: boolean): void {
+  const stray = [
+    ...FILE_FLAGS,
+    ...(isMqtt ? (['browse', 'security'] as const) : (['group', 'rebirth'] as const)),
+  ].find((flag) => flags[flag] !== undefined)
   if (stray)
     throw new Error(
       `--${stray === 'splitBy' ? 'split-by' : stray} does not apply to ${isMqtt ? 'a broker' : 'an OPC UA server'}; remove it`,

@@ -7,6 +7,7 @@ import { connectAsync } from 'mqtt'
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 import { Mosquitto } from '#e2e/broker/mosquitto.ts'
 import { Plc } from '#edge-agent/collector/testing/plc.ts'
+import { sparkplugPayload } from '#edge-agent/collector/testing/sparkplug.ts'
 import { readCampaignFolder } from '#local/folder/campaign-folder.ts'
 import { CLI_PROGRAM } from '../../testing/entry.ts'
 import { ProcessGroup } from '../../testing/process-group.ts'
@@ -77,7 +78,10 @@ it('closes the loop from a broker, commands nothing untrained, and keeps the rea
   const [, worn = ''] = /switch(On|Off): \{class: worn/.exec(example) ?? []
   writeFileSync(
     profile,
-    `${before}${example.replaceAll('  # ', '  ').replace(/failSafe: .*/, 'failSafe: {afterSeconds: 2, payload: safe}')}`,
+    `${before}${example
+      .replaceAll('  # ', '  ')
+      .replace('holdSeconds: 60', 'holdSeconds: 1')
+      .replace(/failSafe: .*/, 'failSafe: {afterSeconds: 2, payload: safe}')}`,
   )
   const campaign = join(folder, 'manifests/federated-round.yaml')
   writeFileSync(
@@ -127,6 +131,35 @@ it('labels live readings from a log, and names the machines that it has not hear
   await expect(init(join(temp, 'other'), { data: [address.replace('me:', 'you:')] })).rejects.toThrow(
     /^mqtt:\/\/127.*Not authorized/,
   )
+})
+
+it('asks a running Sparkplug plant for its birth once, and only with --rebirth', async () => {
+  const broker = await Mosquitto.start()
+  const client = await connectAsync(`mqtt://127.0.0.1:${broker.port}`)
+  const requests: string[] = []
+  let tick = 0
+  const send = (type: string, ...metrics: Parameters<typeof sparkplugPayload>[0]) =>
+    client.publish(`spBv1.0/plant/${type}/gw`, Buffer.from(sparkplugPayload(metrics)))
+  client.on('message', (topic) => {
+    requests.push(topic)
+    send(
+      'NBIRTH',
+      { name: 'Heat', alias: 1, type: 'Double', value: 20 },
+      { name: 'Worn', type: 'Boolean', value: false },
+    )
+  })
+  await client.subscribeAsync('spBv1.0/+/NCMD/#')
+  const timer = setInterval(() => send('NDATA', { alias: 1, type: 'Double', value: 20.5 + (++tick % 7) }), 50)
+  onTestFinished(async () => {
+    clearInterval(timer)
+    await client.endAsync(true)
+    await broker.remove()
+  })
+  const flags = { data: [`mqtt://127.0.0.1:${broker.port}/spBv1.0/plant/#`], label: 'Worn' }
+  await expect(listen({ ...flags, listen: 1 })).rejects.toThrow('add --rebirth')
+  expect(requests).toEqual([])
+  expect(await listen({ ...flags, rebirth: true })).toContain('has published a rebirth request')
+  expect(requests).toEqual(['spBv1.0/plant/NCMD/gw'])
 })
 
 it('browses an OPC UA server', async () => {

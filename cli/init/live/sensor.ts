@@ -1,4 +1,5 @@
 // The sensor that init proposes for a broker or server, and how fields become its properties.
+import { toLooseName } from '#data-readers/table/match-columns.ts'
 import { isMissing } from '#data-readers/table/missing.ts'
 import { CollectionConfiguration, type Property, type Sensor } from '#edge-agent/collector/configuration.ts'
 import { toPropertyValue } from '#edge-agent/collector/payloads/fields.ts'
@@ -8,7 +9,7 @@ import { tryCall } from '#util/attempt.ts'
 import { padColumns } from '#util/text/columns.ts'
 import { formatList, truncate } from '#util/text/shorten.ts'
 import type { Commented } from '../commented.ts'
-import type { SensorFields } from '../decisions.ts'
+import type { Remark, SensorFields } from '../decisions.ts'
 
 export type PropertyFields = NonNullable<SensorFields['properties']>[number]
 
@@ -29,8 +30,7 @@ export interface ProposedSensor {
   readonly rows: ReadonlyMap<string, readonly Row[]>
   /** Whether the rows' devices have names of their own. */
   readonly hasDevices: boolean
-  readonly notes: readonly string[]
-  readonly warnings: readonly string[]
+  readonly remarks: readonly Remark[]
 }
 
 /** The node of a folder whose topic names none. */
@@ -47,6 +47,10 @@ const MAX_SHOWN = 40
 /** Returns undefined for what the collector cannot read without a list of words. */
 export const toStoredNumber = (value: unknown): number | undefined =>
   tryCall(() => toPropertyValue(PLAIN, value))
+
+/** Whether a flag's value names the field, by its property or by its path. */
+export const isNamed = ({ property: { name, field } }: Field, text: string | undefined): boolean =>
+  text !== undefined && (text === field || toLooseName(text) === toLooseName(name))
 
 /** Returns the settings that a property with these values needs, or undefined if it can store none of them. */
 export function describeValues(

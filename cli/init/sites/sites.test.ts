@@ -65,7 +65,7 @@ it('writes a folder for the sites that needs no data, and in which an unknown va
   const folder = join(dir, 'study')
   const lines = await init(folder, { data: describeSites(), label: 'sick' })
   expect(lines.at(-1)).toBe(`  kubectl apply -k ${folder}`)
-  expect(lines.join('\n')).toMatch(/patient +left out +an identifier\n.*ward +left out .*fewer than two/s)
+  expect(lines.join('\n')).toMatch(/patient +left out +an identifier.*ward +left out .*fewer than two/s)
   expect(readdirSync(folder)).not.toContain('data')
   const { profiles, models, rounds } = (await readFolderManifests(folder)).found
   const selection = {

@@ -10,7 +10,7 @@ import { proposeForColumns } from '../columns/propose.ts'
 import { proposeQuality, QUALITY_NAME } from '../columns/quality.ts'
 import { type ProfiledSource, profileTables, type Tables } from '../columns/source.ts'
 import type { Target } from '../columns/target.ts'
-import { explain, note, type Remark, set, warn } from '../decisions.ts'
+import { explain, note, type Remark, set } from '../decisions.ts'
 import { filterRows, markKept } from '../files/filter-rows.ts'
 import { extend, type Proposal, type Step } from '../proposal.ts'
 import { applySettings, type Request, type Settings } from '../settings.ts'
@@ -50,7 +50,7 @@ export function proposeForFiles(data: Tables, request: Request, { model, target 
       ? [note('files', header, { flag: 'check it' })]
       : []),
     ...noteFiltered(data, given.settings),
-    ...(quality ? [warn('quality', quality.warning)] : []),
+    ...(quality ? [quality.warning] : []),
     ...source.decisions,
   ]
   return extend(proposeForColumns({ ...source, target, decisions }, flags, model), step, ({ dataset }) =>

@@ -119,3 +119,16 @@ export const SAMPLES: Record<string, Sample> = {
   images: (dir) => writeMedia(dir, IMAGES),
   'image-table': (dir) => writeMedia(dir, TABLE),
 }
+
+/** Three tanks send an address and a frame counter beside their readings. */
+export const UPLINKS = Array.from({ length: ROWS }, (_, row) => {
+  const arrivedMs = Date.UTC(2026, 0) + 1000 * Math.floor(row / 3)
+  const object = {
+    level: 40 + 9 * draw(row, 0),
+    recipe: 10 + Math.floor(3 * draw(row, 1)),
+    state: draw(row, 2) < 0.2 ? 'stop' : 'run',
+    fault: Number(draw(row, 3) < 0.3),
+  }
+  const content = { devAddr: `00ab3c0${row % 3}`, f_cnt: 500 + Math.floor(row / 3), object }
+  return { topic: `up/tank${row % 3}`, payload: Buffer.from(JSON.stringify(content)), arrivedMs }
+})

@@ -8,6 +8,17 @@ export interface Message {
   readonly arrivedMs: number
   /** Publishes on the connection that received the message. */
   readonly reply?: (topic: string, payload: Uint8Array) => void
+  /** Gets each valid value with the entry that it came from, so that `init` can see what meets in a column. */
+  readonly onValue?: (value: TakenValue) => void
+}
+
+export interface TakenValue {
+  readonly device: string
+  /** Index into the sensor's properties. */
+  readonly place: number
+  readonly timeMs: number
+  readonly value: number
+  readonly entry: Entry
 }
 
 /** A part of a message that yields at most one reading. */

@@ -141,6 +141,7 @@ export class MessageReader {
         return toPropertyValue(property, raw)
       }, 'invalidValue')
       if (value === undefined) message.onWithdrawal({ device, timeMs, place })
+      else message.onValue?.({ device, place, timeMs, value, entry })
       const warning = value === undefined ? undefined : this.#conflicts.check(property, device, entry)
       if (warning !== undefined) this.#warnedMs.set(warning, message.arrivedMs)
       return value

@@ -2,16 +2,17 @@
 import { isDeviceName } from '#edge-agent/collector/payloads/read.ts'
 import { isSparkplugTopic } from '#edge-agent/collector/payloads/sparkplug.ts'
 import { formatList } from '#util/text/shorten.ts'
+import { type Remark, warn } from '../../decisions.ts'
 import { toName } from '../../sources.ts'
 import { MOST, type Values } from './roles.ts'
-import type { DecodedReading } from './readings.ts'
+import { type DecodedReading, isInflux } from './readings.ts'
 
 export interface Layout {
   /** The topic's levels, with placeholders. */
   readonly levels: readonly string[]
   /** The field with the device's name. */
   readonly device: string | undefined
-  readonly warnings: readonly string[]
+  readonly remarks: readonly Remark[]
 }
 
 export interface Traffic {
@@ -21,6 +22,7 @@ export interface Traffic {
   readonly paths: ReadonlySet<string>
   /** Whether each message has one value, without a name that tells its meaning. */
   readonly isUnnamed: boolean
+  readonly label: string | undefined
   /** The value of `--group`. */
   readonly group: string | undefined
 }
@@ -29,7 +31,7 @@ type Key = (reading: DecodedReading) => unknown
 
 /** A last level that does not tell what the value means. */
 const ANY_VALUE = /^(?:value|val|v|state)$/i
-export const DEVICE_NAME =
+const DEVICE_NAME =
   /(?:^|\.)(?:(?:device|dev|machine|asset|equipment|sensor|station|host|serial|sparkplug)[_-]?(?:id|name|no|number|eui)?|(?:unit|client|node|pump|motor)[_-]?(?:id|name|no)|bn)$/i
 /** These name a device only if they have several values, each of which repeats. */
 const VAGUE_NAME = /(?:^|\.)(?:id|name|source|pump|motor)$/i
@@ -56,7 +58,11 @@ export function findLayout(expanded: readonly string[], traffic: Traffic): Layou
     (each) =>
       each.levels[at]
   const count = (key: Key): number => new Set(traffic.readings.map(key)).size
-  const listOpen = (): number[] => [...levels.keys()].filter((at) => !isSparkplug && levels[at] === '+')
+  const hasKinds = areMeasurementsKinds(traffic)
+  const isKind = (at: number): boolean =>
+    hasKinds && traffic.readings.every((each) => each.levels[at] === each.context.get('name'))
+  const listOpen = (): number[] =>
+    [...levels.keys()].filter((at) => !isSparkplug && levels[at] === '+' && !isKind(at))
   const last = listOpen().at(-1) ?? -1
   const namesProperty =
     levels.slice(last + 1).every((level) => ANY_VALUE.test(level)) ||
@@ -89,7 +95,7 @@ function separate(
   [first, ...others]: readonly number[],
   { readings }: Traffic,
 ): Omit<Layout, 'device'> {
-  if (first === undefined) return { levels, warnings: [] }
+  if (first === undefined) return { levels, remarks: [] }
   const names = [...new Set(readings.map((each) => each.levels[first] ?? ''))]
   const cause = `the same device names occur below ${formatList(names, 5)} in the topic`
   if (others.length > 0 || levels.includes('{node}') || names.some((name) => toName(name, '') !== name))
@@ -98,7 +104,7 @@ function separate(
     )
   return {
     levels: levels.with(first, '{node}'),
-    warnings: [`${cause}, so these are taken as the names of nodes`],
+    remarks: [warn('topic', cause, { choice: 'these are taken as the names of nodes' })],
   }
 }
 
@@ -114,20 +120,54 @@ function sharesFields(key: Key, { readings, paths }: Traffic, propertyLevel = -1
   return 2 * [...owners.values()].filter(({ size }) => size > 1).length >= owners.size
 }
 
+/** An Influx measurement is a kind of reading, not a machine, if a tag tells its lines apart. */
+function areMeasurementsKinds({ context }: Traffic): boolean {
+  return [...context].some(([path, all]) => {
+    const lines = path.startsWith('tags.') ? all.filter(({ reading }) => isInflux(reading.entry)) : []
+    const byName = Map.groupBy(lines, ({ reading }) => reading.context.get('name'))
+    return [...byName.values()].some((own) => own.some(({ value }) => value !== own[0]?.value))
+  })
+}
+
+/** Such a field has the label's name among its values, or it is the ID of an OPC UA variable. */
+export function namesQuantities(path: string, context: Values, label: string | undefined): boolean {
+  if (path === 'NodeId' && context.has('Value.Value')) return true
+  return (
+    label !== undefined &&
+    !context.has(label) &&
+    context.get(path)?.some(({ value }) => value === label) === true
+  )
+}
+
+export function canNameDevices(
+  path: string,
+  { context, readings }: Pick<Traffic, 'context' | 'readings'>,
+): boolean {
+  const all = context.get(path) ?? []
+  return (
+    all.length >= MOST * readings.length &&
+    all.every(
+      ({ value }) =>
+        (typeof value === 'string' || Number.isInteger(value)) && isDeviceName(String(value).trim()),
+    )
+  )
+}
+
 /** A field wins only if it tells more devices apart than the topic does. */
 function findDeviceField(traffic: Traffic, inTopic: number, isMarked: boolean): string | undefined {
-  const { context, readings, group } = traffic
+  const { context, group, label } = traffic
   if (group !== undefined && (isMarked || !context.has(group)))
     throw new Error(
       `--group ${group}: ${isMarked ? 'the topic already has {device}' : `the messages have only the fields ${formatList([...context.keys()], 20)}`}`,
     )
   if (group !== undefined || isMarked) return group
+  const hasKinds = areMeasurementsKinds(traffic)
+  const isQuantity = (path: string): boolean =>
+    (hasKinds && path === 'name') || namesQuantities(path, context, label)
   const candidates = [...context].flatMap(([path, all]) => {
-    if (all.length < MOST * readings.length || !(DEVICE_NAME.test(path) || VAGUE_NAME.test(path))) return []
+    if (!(DEVICE_NAME.test(path) || VAGUE_NAME.test(path)) || isQuantity(path)) return []
     const names = [...new Set(all.map(({ value }) => value))]
-    const areNames = names.every(
-      (name) => (typeof name === 'string' || Number.isInteger(name)) && isDeviceName(String(name).trim()),
-    )
+    const areNames = canNameDevices(path, traffic)
     const repeats =
       names.length > 1 &&
       2 * names.length <= all.length &&

@@ -1,13 +1,18 @@
 // Turns the fields of the messages into properties, and proposes steps and held values if they arrive separately.
 import { listSteps } from '#data-readers/cells/table.ts'
+import { isSparkplugTopic } from '#edge-agent/collector/payloads/sparkplug.ts'
 import { getQuantile } from '../../columns/order.ts'
 import { describeValues, type Field, sampleValues, MAX_PROPERTIES, nameProperties } from '../sensor.ts'
 import { MOST } from './roles.ts'
-import { type DecodedReading, VALUE_KEYS } from './readings.ts'
+import { type DecodedReading, isValuePath, VALUE_KEYS } from './readings.ts'
 import type { Request } from '../../settings.ts'
 
 export interface Observation {
   readonly path: string
+  /** The level or path without the selectors that separate series. */
+  readonly source: string
+  /** The texts that these selectors match. */
+  readonly series: readonly string[]
   /** The level of the topic that names the property. */
   readonly level: string | undefined
   readonly value: unknown
@@ -16,8 +21,10 @@ export interface Observation {
   readonly reading: DecodedReading
 }
 
+export interface MessageField extends Field, Pick<Observation, 'source'> {}
+
 export interface Proposed {
-  readonly fields: Field[]
+  readonly fields: MessageField[]
   readonly stepSeconds: number | undefined
   /** The fields that cannot be properties. */
   readonly unusable: string[]
@@ -27,6 +34,8 @@ export interface Proposed {
 const HELD_PAUSES = 3
 const RARE_SECONDS = 3600
 const DAY_SECONDS = 86_400
+/** The limit of carryForwardSeconds. */
+const MAX_HOLD_SECONDS = 31_536_000
 
 /** `fallback` names a single value. The label comes first, so that the limit on properties does not drop it. */
 export function proposeFields(
@@ -41,7 +50,7 @@ export function proposeFields(
 ): Proposed {
   const groups = [...Map.groupBy(observations, ({ level, path }) => level ?? path).values()]
   const isLabel = ([first]: readonly Observation[]): number =>
-    Number([first?.level, first?.path, shorten(first?.path ?? '')].includes(label ?? '\0'))
+    Number(first && [first.level, first.path, nameShortly(first)].includes(label ?? '\0'))
   const described = groups
     .toSorted((one, other) => isLabel(other) - isLabel(one) || other.length - one.length)
     .map((all) => ({
@@ -51,18 +60,20 @@ export function proposeFields(
     }))
   const usable = described.filter(({ settings }) => settings).slice(0, MAX_PROPERTIES)
   const names = nameProperties(
-    usable.map(({ level, path }) => ({ short: level ?? (shorten(path) || fallback), long: level ?? path })),
+    usable.map((each) => ({ short: nameShortly(each) || fallback, long: each.level ?? each.path })),
   )
   const total = new Set(observations.map(({ reading }) => reading)).size
   const pauses = usable.map(({ all }) => listPauses(all))
   const intervals = pauses.map((own) => getQuantile(own))
-  const usualSeconds = Math.round(getQuantile(intervals.filter(Number.isFinite)) / 1000)
+  // A value that is sent only on change tells nothing about the usual rate, but all of a device's messages do.
+  const usual = isLasting(observations) ? listPauses(observations) : intervals.filter(Number.isFinite)
+  const usualSeconds = Math.round(getQuantile(usual) / 1000)
   // One rare field, such as a firmware version, is no reason for steps.
   const isSplit =
     2 * usable.filter(({ all, settings }) => !settings?.values && all.length < MOST * total).length >=
     Math.max(2, usable.length)
   const stepSeconds = step ?? (isSplit ? Math.min(DAY_SECONDS, usualSeconds || 1) : undefined)
-  const fields = usable.flatMap(({ all, path, level, settings }, at) => {
+  const fields = usable.flatMap(({ all, path, level, source, settings }, at) => {
     const name = names[at] ?? ''
     // The topic selects such a property by its name.
     if (level !== undefined && path !== '' && name !== level) return []
@@ -74,6 +85,7 @@ export function proposeFields(
       ...settings,
       ...(!stepSeconds && { aggregate: undefined }),
       ...(isHeld && { carryForwardSeconds: chooseHold(pauses[at], stepSeconds) }),
+      ...(isLasting(all) && { carryForwardSeconds: MAX_HOLD_SECONDS }),
     }
     return {
       property,
@@ -82,16 +94,21 @@ export function proposeFields(
         settings?.values !== undefined,
       ),
       intervalMs: intervals[at] ?? NaN,
-      source: level ?? path,
+      source,
+      origin: level ?? path,
     }
   })
-  const used = new Set(fields.map(({ source }) => source))
+  const used = new Set(fields.map(({ origin }) => origin))
   return {
     fields,
     stepSeconds,
-    unusable: described.map(({ level, path }) => level ?? path).filter((source) => !used.has(source)),
+    unusable: described.map(({ level, path }) => level ?? path).filter((origin) => !used.has(origin)),
   }
 }
+
+/** Sparkplug B sends only changes, and a value is valid until the next one or its sender's death. */
+const isLasting = (all: readonly Observation[]): boolean =>
+  all.every(({ reading }) => isSparkplugTopic(reading.message.topic))
 
 function chooseHold(pauses: readonly number[] = [], stepSeconds = 1): number {
   const longest = getQuantile(pauses, 0.999) / 1000
@@ -100,8 +117,15 @@ function chooseHold(pauses: readonly number[] = [], stepSeconds = 1): number {
   )
 }
 
+export const hasNoName = ({ source }: Pick<Observation, 'source'>): boolean => isValuePath(shorten(source))
+
+function nameShortly({ level, source, series }: Observation): string {
+  const names = series.length > 0 && hasNoName({ source }) ? series : [...series, shorten(source)]
+  return level ?? names.join('_')
+}
+
 /** Returns the name that tells most about a path. */
-function shorten(path: string): string {
+export function shorten(path: string): string {
   const [, selected] = /^\[[^=]+=([^\]]*)\]/.exec(path) ?? []
   const names = (selected ?? path).split(/[./]/)
   const last = names.findLastIndex(

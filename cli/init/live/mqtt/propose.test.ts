@@ -1,31 +1,16 @@
 import { describe, expect, it } from 'vitest'
 import { sparkplugPayload } from '#edge-agent/collector/testing/sparkplug.ts'
-import { parseSettings } from '../../settings.ts'
 import { parseEndpoint } from '../address.ts'
-import { proposeForMessages } from './propose.ts'
+import { listenTo } from './testing/plant.ts'
 
-const NOW = Date.UTC(2026, 5, 1)
 type Publish = (pump: string, timeMs: number, value: number) => Record<string, unknown>
 
 /** Two pumps publish every five seconds. `publish` returns the payloads by topic. */
 function propose(topic: string, publish: Publish, set: string[] = []) {
-  const messages = [...Array(12).keys()].flatMap((tick) =>
-    ['p1', 'p2'].flatMap((pump) =>
-      Object.entries(publish(pump, NOW + tick * 5000, 20 + tick)).map(([name, content]) => ({
-        topic: name,
-        payload:
-          content instanceof Uint8Array
-            ? content
-            : Buffer.from(typeof content === 'string' ? content : JSON.stringify(content)),
-        arrivedMs: NOW + tick * 5000 + 20,
-      })),
-    ),
-  )
-  return proposeForMessages(
-    'mqtt://broker',
+  return listenTo(
     topic,
-    { messages, warnings: [] },
-    { data: [], given: parseSettings(set) },
+    (tick, ms) => ['p1', 'p2'].flatMap((pump) => Object.entries(publish(pump, ms, 20 + tick))),
+    { set },
   )
 }
 
@@ -100,9 +85,12 @@ it.each<{ name: string; topic: string; publish: Publish; sensor: object; fields:
     name: 'Sparkplug B',
     topic: 'spBv1.0/plant/#',
     publish: (pump, timestamp, value) => ({
-      [`spBv1.0/plant/DDATA/edge/${pump}`]: sparkplugPayload([{ name: 'Oil/Heat', type: 'Double', value }], {
-        timestamp,
-      }),
+      [`spBv1.0/plant/${value === 20 ? 'DBIRTH' : 'DDATA'}/edge/${pump}`]: sparkplugPayload(
+        [{ name: 'Oil/Heat', type: 'Double', value }],
+        {
+          timestamp,
+        },
+      ),
     }),
     sensor: { mqtt: { topic: 'spBv1.0/plant/#' }, device: 'sparkplugId' },
     fields: ['Heat=Oil/Heat'],

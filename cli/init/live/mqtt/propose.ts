@@ -1,40 +1,63 @@
-// Proposes a sensor for recorded messages, and runs the collector's intake on them. It does no I/O.
+// Proposes a sensor for recorded messages, and corrects it until the collector's intake mixes no series. It does no I/O.
 import { Intake } from '#edge-agent/collector/intake/intake.ts'
 import { TimestampReader } from '#edge-agent/collector/payloads/timestamps.ts'
 import type { Row } from '#edge-agent/collector/row.ts'
 import { matchesFilter, parseTopicTemplate } from '#edge-agent/collector/topic.ts'
+import { toLooseName } from '#data-readers/table/match-columns.ts'
 import { formatCounts } from '#federation/wire/reports/data-report.ts'
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
-import { formatClauses } from '#util/text/shorten.ts'
-import { formatCells } from '../../columns/profile.ts'
-import type { SensorFields } from '../../decisions.ts'
+import { formatRemarks, note, type Remark, type SensorFields, warn } from '../../decisions.ts'
 import type { Request } from '../../settings.ts'
 import { toName } from '../../sources.ts'
-import { ONLY_NODE, type ProposedSensor, toCollectorSensor, toStoredNumber } from '../sensor.ts'
-import { DEVICE_NAME, expandTopic, findLayout, type Layout } from './devices.ts'
-import { type Observation, proposeFields } from './fields.ts'
-import { type DecodedReading, decodeReadings, VALUE_KEYS } from './readings.ts'
+import { formatCells } from '../../columns/profile.ts'
+import { isNamed, type ProposedSensor, ONLY_NODE, toCollectorSensor } from '../sensor.ts'
+import { findLayout, type Layout } from './devices.ts'
+import { type Observation, proposeFields, shorten } from './fields.ts'
 import type { Recording } from './record.ts'
-import { findClock, findQuality, groupByPath, type Values } from './roles.ts'
+import { type DecodedReading, isValuePath } from './readings.ts'
+import {
+  type Attempt,
+  describeUnseparated,
+  refuse,
+  selectSeries,
+  separate,
+  type Separation,
+  UNSEPARATED,
+} from './separate.ts'
+import { findCollisions, findMixes, type Mix, type ReplayedValue } from './series.ts'
+import { selectByTopic, type Survey, surveyMessages } from './survey.ts'
 
 type Sensor = Omit<SensorFields, 'name'>
 
-const COUNTER = /(?:^|\.)(?:fCnt|seq|sequence|msg_?id|message_?id)$/i
+interface Draft extends Attempt {
+  readonly proposed: ProposedSensor
+  readonly mixes: readonly Mix[]
+}
+
+interface Source {
+  readonly address: string
+  readonly recording: Recording
+  readonly survey: Survey
+}
+
+/** Each attempt replays all messages, and separates the series of one field. */
+const MAX_ATTEMPTS = 8
 const MAX_NODES = 100
-const ONE_MACHINE =
-  "no level or field names a device, so all messages count as one machine's; if that is wrong, put {device} into the topic, or name the field with --group"
+const ONE_MACHINE = warn('device', 'no level or field names a device', {
+  choice: "all messages count as one machine's",
+  flag: 'if that is wrong, put {device} into the topic, or name the field with --group',
+})
 const COMMENTS = {
   device: "This field has the machine's name.",
   timestamp: 'This field has the time of the reading.',
   batch: 'This field has a list of readings.',
-  quality: 'A value is dropped if this flag is not true, 1, 192 or Good.',
+  quality:
+    'A value is dropped if it has this flag, unless good lists it. The default of good is true, 1, 192 and Good.',
   stepSeconds:
     'The values arrive in separate messages, so a row combines those of one step. carryForwardSeconds holds a value until the next.',
 }
 
-/** Placeholders match any level, and a shared subscription would take messages from the group's other members. */
-export const toFilter = (topic: string): string => parseTopicTemplate(withoutShare(topic), '+').filter
-const withoutShare = (topic: string): string => topic.replace(/^\$share\/[^/]+\//, '')
+export { toFilter } from '../address.ts'
 
 export function proposeForMessages(
   address: string,
@@ -42,123 +65,142 @@ export function proposeForMessages(
   recording: Recording,
   request: Request,
 ): ProposedSensor {
-  const { time: { timeZone } = {} } = request.given.settings
-  const { all, batch, omitted } = decodeReadings(recording.messages)
-  const problems = [
-    ...recording.warnings,
-    ...[...omitted].map(([reason, count]) => `${count} times, ${reason}`),
-  ]
-  const numeric = all.filter(({ values }) =>
-    [...values.values()].some((value) => toStoredNumber(value) !== undefined),
-  )
-  if (numeric.length === 0) throw explainSilence(topic, recording.messages.length, problems)
-  const expanded = expandTopic(withoutShare(topic), numeric)
-  const readings = selectByTopic(numeric, expanded)
-  const context = groupByPath(readings, 'context')
-  const clock = findClock(context, readings.length, timeZone)
-  const quality = findQuality(context, [request.label, ...(request.ignore ?? [])])
-  const paths = new Set(groupByPath(readings, 'values').keys()).difference(
-    new Set([...clock.paths, ...quality.paths]),
-  )
-  const isUnnamed = areUnnamed(paths, context)
-  const layout = findLayout(expanded, { readings, context, paths, isUnnamed, group: request.group })
+  const survey = surveyMessages(topic, recording, request)
+  let separation = UNSEPARATED
+  for (let attempts = 1; ; attempts++) {
+    const draft = draftSensor({ address, recording, survey }, request, separation)
+    const { proposed, mixes } = draft
+    const sure = mixes.filter(({ isSure }) => isSure)
+    const better = attempts < MAX_ATTEMPTS ? separate(sure, draft, survey, request) : undefined
+    if (!better && sure[0] && !request.draft) throw refuse(sure[0], draft)
+    if (!better)
+      return {
+        ...proposed,
+        remarks: [...proposed.remarks, ...mixes.map((mix) => describeUnseparated(mix, draft))],
+      }
+    separation = better
+  }
+}
+
+function draftSensor(
+  { address, recording, survey }: Source,
+  request: Request,
+  separation: Separation,
+): Draft {
+  const {
+    batch,
+    clock: { timestamp },
+    quality,
+  } = survey
+  const { label, ignore = [], group = separation.devices.at(-1), given } = request
+  const timeZone = given.settings.time?.timeZone
+  const layout = findLayout(survey.expanded, { ...survey, label, group })
   const { levels, device } = layout
-  const related = selectByTopic(all, levels)
-  const identifiers = [...paths].filter(
-    (path) => path === device || (path !== request.label && (DEVICE_NAME.test(path) || COUNTER.test(path))),
-  )
-  const isProperty = (path: string): boolean =>
-    levels.includes('{property}') && isUnnamed
-      ? isValuePath(path)
-      : paths.has(path) && !identifiers.includes(path)
-  const observations = observe(related, layout, { isProperty, timestamp: clock.timestamp, timeZone })
-  const { fields, stepSeconds, unusable } = proposeFields(
-    observations,
-    levels.findLast((level) => !/[+#{]/.test(level)) ?? '',
-    request,
-  )
-  if (fields.length === 0) throw explainSilence(topic, recording.messages.length, problems)
-  const { timestamp } = clock
+  const related = selectByTopic(survey.all, levels)
+  const isProperty = selectProperties(survey, layout, separation, ignore)
+  const observations = observe(related, layout, { isProperty, timestamp, timeZone, separation })
+  const fallback = levels.findLast((level) => !/[+#{]/.test(level)) ?? ''
+  const { fields, stepSeconds, unusable } = proposeFields(observations, fallback, request)
+  checkFields(fields, survey, label)
+  const mqtt = { address, topic: levels.join('/') }
   const sensor = {
-    mqtt: { address, topic: levels.join('/') },
+    mqtt,
     device,
     timestamp,
     timeZone: timestamp && timeZone,
     batch,
-    quality: quality.field === undefined ? undefined : { field: quality.field },
+    quality: quality.setting,
     stepSeconds,
   }
-  const { rows, dropped } = replay(
-    { ...sensor, properties: fields.map(({ property }) => property) },
-    recording,
-    listNodes(levels, related),
-  )
+  const properties = fields.map(({ property }) => property)
+  const { rows, values, dropped } = replay({ ...sensor, properties }, recording, listNodes(levels, related))
+  const exempt = new Set([device, ...survey.clock.paths, ...quality.paths, ...quality.doubted])
+  const isIgnored = fields.map((field) => ignore.some((text) => isNamed(field, text)))
+  const options = {
+    properties,
+    batch,
+    isExempt: (path: string) => exempt.has(path) || namesPath(label, path),
+    isIgnored: (place: number) => isIgnored[place] === true,
+  }
   const hasDevices = device !== undefined || levels.includes('{device}')
-  const others = numeric.length - readings.length
-  return {
+  const collisions = findCollisions(values, options).map((place) => properties[place]?.name ?? '')
+  const remarks = [
+    ...describeLosses(unusable, collisions),
+    ...survey.remarks,
+    ...(hasDevices ? [] : [ONE_MACHINE]),
+    ...layout.remarks,
+    ...separation.remarks,
+    ...dropped,
+  ]
+  const proposed = {
     sensor: { fields: sensor, comments: describeSensor(sensor) },
     fields,
     rows,
     hasDevices,
-    notes: listNotes(topic, [...unusable, ...identifiers.filter((path) => path !== device)], quality.field),
-    warnings: [
-      ...(problems.length > 0 ? [`not everything was read: ${formatClauses(problems, 5)}`] : []),
-      ...(others > 0
-        ? [`${others} readings have a topic of another depth than ${sensor.mqtt.topic}, and are left out`]
-        : []),
-      ...(hasDevices ? [] : [ONE_MACHINE]),
-      ...clock.warnings,
-      ...layout.warnings,
-      ...dropped,
-    ],
+    remarks,
   }
+  return { proposed, mixes: findMixes(values, options), layout, fields, observations, separation }
 }
 
-function selectByTopic(readings: readonly DecodedReading[], levels: readonly string[]): DecodedReading[] {
-  const filter = toFilter(levels.join('/'))
-  return readings.filter(({ message }) => matchesFilter(filter, message.topic))
-}
+/** Whether a flag's value names the field with this path. */
+const namesPath = (text: string | undefined, path: string): boolean =>
+  text !== undefined && (text === path || toLooseName(text) === toLooseName(shorten(path)))
 
-function listNotes(topic: string, unused: readonly string[], quality: string | undefined): string[] {
-  return [
-    ...(unused.length > 0
-      ? [`the sensor leaves out ${formatCells(unused)}: they are identifiers or free text, or too many`]
-      : []),
-    ...(quality === undefined
-      ? []
-      : [`a value is dropped unless its flag ${quality} is good; --ignore ${quality} keeps all`]),
-    ...(topic === withoutShare(topic)
-      ? []
-      : ['the sensor has no $share, because each node needs all messages of its machines']),
-  ]
-}
-
-const isValuePath = (path: string): boolean => path === '' || VALUE_KEYS.includes(path)
-
-/** Words beside the value, such as its unit, do not count. */
-function areUnnamed(paths: ReadonlySet<string>, context: Values): boolean {
-  const numeric = [...paths].filter(
-    (path) => isValuePath(path) || toStoredNumber(context.get(path)?.[0]?.value) !== undefined,
+function selectProperties(
+  { paths, isUnnamed, quality }: Survey,
+  { levels, device }: Layout,
+  { splits, leftOut }: Separation,
+  ignore: readonly string[],
+): (path: string, level: string | undefined) => boolean {
+  const keys = new Set([device, ...[...splits.values()].flat()])
+  // `--ignore` must still find a field that has turned out to be a device, a series or a flag.
+  const ignored = [...keys, ...quality.paths].filter((path) =>
+    ignore.some((text) => namesPath(text, path ?? '')),
   )
-  return numeric.length > 0 && numeric.every(isValuePath)
+  const kept = paths.difference(keys).union(new Set(ignored))
+  const isLeftOut = new Set(leftOut)
+  return (path, level) =>
+    !isLeftOut.has(level ?? path) &&
+    (levels.includes('{property}') && isUnnamed ? isValuePath(path) : kept.has(path))
 }
 
-function explainSilence(topic: string, messages: number, problems: readonly string[]): Error {
-  const cause =
-    messages === 0 && problems.length === 0
-      ? `no message arrived on ${topic}; check the topic and that the login may read it, or raise --listen`
-      : `no message on ${topic} has a number that a collector can read`
-  return new Error(`--data: ${[cause, ...problems.slice(0, 5)].join('; ')}`)
+function checkFields(
+  fields: ProposedSensor['fields'],
+  { silence, unborn }: Survey,
+  label: string | undefined,
+): void {
+  if (fields.length === 0) throw new Error(silence)
+  if (unborn && label !== undefined && !fields.some((field) => isNamed(field, label)))
+    throw new Error(`--label ${label}: init has not heard it; ${formatRemarks([unborn], 'warning').join()}`)
+}
+
+function describeLosses(unusable: readonly string[], collisions: readonly string[]): Remark[] {
+  const unused = note('fields', `${formatCells(unusable)} are identifiers or free text, or too many`, {
+    choice: 'the sensor leaves them out',
+  })
+  const names = formatCells([...new Set(collisions)])
+  const mixed = warn(
+    'fields',
+    `${collisions.length} times, one message has different values of ${names} for the same device and time`,
+    {
+      choice: 'the rows may mix several series',
+      flag: 'if a field tells them apart, name it with --group',
+    },
+  )
+  return [...(unusable.length > 0 ? [unused] : []), ...(collisions.length > 0 ? [mixed] : [])]
+}
+
+interface Observing {
+  readonly isProperty: ReturnType<typeof selectProperties>
+  readonly timestamp: string | undefined
+  readonly timeZone: string | undefined
+  readonly separation: Separation
 }
 
 function observe(
   readings: readonly DecodedReading[],
   { levels, device }: Layout,
-  {
-    isProperty,
-    timestamp = '',
-    timeZone,
-  }: { isProperty: (path: string) => boolean; timestamp: string | undefined; timeZone: string | undefined },
+  { isProperty, timestamp = '', timeZone, separation }: Observing,
 ): Observation[] {
   const reader = new TimestampReader(timeZone)
   const [ofNode = -1, ofDevice = -1, ofProperty = -1] = ['{node}', '{device}', '{property}'].map((word) =>
@@ -168,13 +210,25 @@ function observe(
     const { context, message, values } = reading
     const own = timestamp === '' ? undefined : reader.read(context.get(timestamp), message.arrivedMs)
     const name = device === undefined ? reading.levels[ofDevice] : context.get(device)
+    const level = reading.levels[ofProperty]
     const shared = {
       reading,
-      level: reading.levels[ofProperty],
+      level,
       device: `${reading.levels[ofNode]}/${String(name)}`,
       timeMs: own?.timeMs ?? reading.timeMs ?? message.arrivedMs,
     }
-    return [...values].flatMap(([path, value]) => (isProperty(path) ? { ...shared, path, value } : []))
+    return [...values].flatMap(([plain, value]) => {
+      const keys = separation.splits.get(plain) ?? []
+      const path = keys.length > 0 ? selectSeries(reading, plain, keys) : plain
+      if (path === undefined || !isProperty(plain, level)) return []
+      return {
+        ...shared,
+        path,
+        source: level ?? plain,
+        series: keys.map((key) => String(context.get(key))),
+        value,
+      }
+    })
   })
 }
 
@@ -192,9 +246,10 @@ function replay(
   fields: Sensor,
   { messages }: Recording,
   nodes: readonly string[],
-): { rows: Map<string, Row[]>; dropped: string[] } {
+): { rows: Map<string, Row[]>; values: ReplayedValue[]; dropped: Remark[] } {
   const sensor = toCollectorSensor(fields)
   const rows = new Map<string, Row[]>()
+  const values: ReplayedValue[] = []
   const skipped = nodes.map((node) => {
     const own: Row[] = []
     rows.set(node, own)
@@ -202,14 +257,20 @@ function replay(
       if (!origin?.replaces) own.push(row)
     })
     const { filter } = parseTopicTemplate(sensor.mqtt?.topic ?? '', node)
-    for (const message of messages) if (matchesFilter(filter, message.topic)) intake.take(message)
+    for (const message of messages)
+      if (matchesFilter(filter, message.topic))
+        intake.take({ ...message, onValue: (value) => values.push({ ...value, node, message }) })
     intake.closeDueSteps(Infinity)
     return intake.skipped
   })
-  const counts = formatCounts(sumSkipped(skipped))
+  // A collector would have asked for the births, and the survey counts these messages.
+  const counts = formatCounts(sumSkipped(skipped.map(({ unknownAlias: _early, ...others }) => others)))
   return {
     rows,
-    dropped: counts ? [`a collector would have dropped these messages or values: ${counts}`] : [],
+    values,
+    dropped: counts
+      ? [warn('messages', `a collector would have dropped these messages or values: ${counts}`)]
+      : [],
   }
 }
 

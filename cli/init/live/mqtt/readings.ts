@@ -14,6 +14,7 @@ import { MAX_PROPERTIES, toCollectorSensor, toStoredNumber } from '../sensor.ts'
 /** One reading. A single value has the path ''. */
 export interface DecodedReading {
   readonly message: ReceivedMessage
+  readonly entry: Entry
   readonly levels: readonly string[]
   readonly timeMs: number | undefined
   /** The fields that may be properties. */
@@ -27,6 +28,8 @@ export interface DecodedReadings {
   readonly batch: string | undefined
   /** How often something was left out, by the reason. */
   readonly omitted: Map<string, number>
+  /** The number of Sparkplug messages that needed a birth which had not come. */
+  readonly early: number
 }
 
 const LIMITS = { depth: 8, list: 32, path: 256, fields: 1000, total: 1_000_000 }
@@ -34,11 +37,17 @@ const NAME_KEYS = ['id', 'name', 'tag', 'resourceName', 'key']
 export const VALUE_KEYS = ['v', 'value', 'val', 'Value']
 const SPARKPLUG_CONTROL = /^(?:bdSeq$|(?:Node Control|Device Control|Properties)\/)/
 
+export const isValuePath = (path: string): boolean => path === '' || VALUE_KEYS.includes(path)
+
 export function decodeReadings(messages: readonly ReceivedMessage[]): DecodedReadings {
   const omitted = new Map<string, number>()
   const contents = messages.map(({ payload }) => parseJson(new TextDecoder().decode(payload)))
   const batch = findBatch(contents)
-  const decode = createProbe(messages, contents, batch, (_reason, detail) => increment(omitted, detail))
+  let early = 0
+  const decode = createProbe(messages, contents, batch, (reason, detail) => {
+    if (reason === 'unknownAlias') early += 1
+    else increment(omitted, detail)
+  })
   const omit = (reason: string): void => increment(omitted, reason)
   const all: DecodedReading[] = []
   let total = 0
@@ -47,14 +56,12 @@ export function decodeReadings(messages: readonly ReceivedMessage[]): DecodedRea
     let shared: Map<string, unknown> | undefined
     for (const entry of decode(message).filter(({ isDeath }) => !isDeath)) {
       if (total > LIMITS.total) break
-      // The list itself is no field of the envelope.
-      shared ??= Array.isArray(entry.envelope)
-        ? new Map()
-        : flatten(entry.envelope ?? {}, () => undefined, batch ?? 'metrics')
+      shared ??= flattenEnvelope(entry, batch)
       const own = flatten(withoutCopies(entry), omit)
       total += 1 + own.size + shared.size
       all.push({
         message,
+        entry,
         levels,
         timeMs: entry.timeMs,
         values: findNamedValue(entry) ?? own,
@@ -63,7 +70,26 @@ export function decodeReadings(messages: readonly ReceivedMessage[]): DecodedRea
     }
     if (total > LIMITS.total) omit('a message came after more fields than init examines')
   }
-  return { all, batch, omitted }
+  return { all, batch, omitted, early }
+}
+
+/** The list itself is no field of the envelope. */
+const flattenEnvelope = ({ envelope = {} }: Entry, batch = 'metrics'): Map<string, unknown> =>
+  Array.isArray(envelope) ? new Map<string, unknown>() : flatten(envelope, () => undefined, batch)
+
+/** Returns a function that lists the fields in and around an entry, and reads each entry and envelope only once. */
+export function createFieldLister(batch: string | undefined): (entry: Entry) => ReadonlyMap<string, unknown> {
+  const known = new Map<unknown, Map<string, unknown>>()
+  const remember = (key: unknown, list: () => Map<string, unknown>): Map<string, unknown> => {
+    const fields = known.get(key) ?? list()
+    known.set(key, fields)
+    return fields
+  }
+  return (entry) =>
+    remember(entry, () => {
+      const shared = remember(entry.envelope, () => flattenEnvelope(entry, batch))
+      return new Map([...shared, ...flatten(withoutCopies(entry), () => undefined)])
+    })
 }
 
 /** SenML and Sparkplug B yield only the values whose names the sensor lists. */
@@ -141,6 +167,13 @@ function findNamedValue({ content, envelope }: Entry): Map<string, unknown> | un
   return value === undefined || hasFields(value) ? undefined : new Map([[path, value]])
 }
 
+/** Telegraf's JSON has the same names and tags as its line protocol. */
+export const isInflux = ({ content }: Entry): boolean =>
+  hasFields(getField(content, 'fields')) && hasFields(getField(content, 'tags'))
+
+/** SenML and Sparkplug B have only values with names, and no other fields. */
+export const hasOnlyValues = (entry: Entry): boolean => entry.getOrigin !== undefined && !isInflux(entry)
+
 /** A line of Influx has each field under two paths. */
 function withoutCopies({ content, getOrigin }: Entry): unknown {
   if (!getOrigin || !hasFields(getField(content, 'fields'))) return content
@@ -156,6 +189,7 @@ function flatten(content: unknown, omit: (reason: string) => void, except?: stri
       findProblem(value, path, depth) ??
       (fields.size >= LIMITS.fields ? `a reading has more than ${LIMITS.fields} fields` : undefined)
     if (problem !== undefined) omit(problem)
+    else if (isEmptyStatus(value, path)) fields.set(path, null)
     else if (hasFields(value))
       for (const [key, inner] of Object.entries(value))
         visit(inner, depth === 0 ? key : `${path}.${key}`, depth + 1)
@@ -165,6 +199,10 @@ function flatten(content: unknown, omit: (reason: string) => void, except?: stri
   visit(content, '', 0)
   return fields
 }
+
+/** OPC UA may write a good status in this way. */
+const isEmptyStatus = (value: unknown, path: string): boolean =>
+  /(?:^|\.)Status(?:Code)?$/.test(path) && hasFields(value) && Object.keys(value).length === 0
 
 function findProblem(value: unknown, path: string, depth: number): string | undefined {
   if (path.length > LIMITS.path) return `the path of a field has more than ${LIMITS.path} characters`

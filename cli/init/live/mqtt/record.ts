@@ -1,28 +1,57 @@
-// Records the messages of a topic. The client publishes nothing, has a random ID and a clean session, and joins no
-// shared subscription, so it changes nothing for the broker's other clients.
+// Records the messages of a topic. The client has a random ID and a clean session, and joins no shared subscription.
+// It publishes nothing but the requests of --rebirth, so it otherwise changes nothing for the broker's other clients.
 import { randomBytes } from 'node:crypto'
-import { connectAsync } from 'mqtt'
+import { connectAsync, type MqttClient } from 'mqtt'
 import { MAX_BYTES } from '#edge-agent/collector/payloads/decoder.ts'
+import { encodeRebirthRequest } from '#edge-agent/collector/payloads/sparkplug-protobuf.ts'
 import { toClientOptions } from '#edge-agent/collector/sources/mqtt/client-options.ts'
 import type { Secret } from '#edge-agent/collector/sources/secret.ts'
 import type { ReceivedMessage } from '#edge-agent/collector/sources/source.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { raceAbort } from '#util/sleep.ts'
 import { type Listening, listenFor } from '../progress.ts'
+import { BirthTracker, findNamedNode } from './births.ts'
 
 export interface Recording {
   readonly messages: readonly ReceivedMessage[]
-  readonly warnings: readonly string[]
+  /** Why the recording is incomplete. */
+  readonly problems: readonly string[]
+  /** The topics of the rebirth requests. */
+  readonly requested?: readonly string[]
 }
 
 const TIMEOUT_MS = 10_000
 const MAX_RECORDED = { bytes: 16 * 1024 ** 2, messages: 50_000 }
 
+/** Asks each edge node at most once, because a rebirth is a burst of messages for all hosts. */
+class RebirthRequester {
+  readonly topics = new Set<string>()
+  readonly #births = new BirthTracker()
+  readonly #client: MqttClient
+  readonly #now: () => number
+
+  constructor(client: MqttClient, now: () => number) {
+    this.#client = client
+    this.#now = now
+  }
+
+  take(message: ReceivedMessage): void {
+    this.request(this.#births.take(message))
+  }
+
+  request(topic: string | undefined): void {
+    if (topic === undefined || this.topics.has(topic)) return
+    this.topics.add(topic)
+    // A request that fails shows in the missing birth.
+    this.#client.publish(topic, Buffer.from(encodeRebirthRequest(this.#now())), { qos: 0 }, () => undefined)
+  }
+}
+
 export async function record(
   address: string,
   filter: string,
   secret: Secret,
-  listening: Listening,
+  listening: Listening & { readonly rebirth?: boolean | undefined },
 ): Promise<Recording> {
   const fail =
     (remedy: string) =>
@@ -43,34 +72,40 @@ export async function record(
   const messages: ReceivedMessage[] = []
   const counts = { bytes: 0, tooLarge: 0 }
   const isFull = (): boolean => counts.bytes >= MAX_RECORDED.bytes || messages.length >= MAX_RECORDED.messages
+  const rebirths = listening.rebirth ? new RebirthRequester(client, listening.now) : undefined
   // A lost connection shows in `connected`.
   client.on('error', () => undefined)
   client.on('message', (topic, payload, { retain }) => {
+    // The broker returns init's own requests.
+    if (rebirths?.topics.has(topic)) return
     if (payload.length > MAX_BYTES) counts.tooLarge += 1
     if (payload.length > MAX_BYTES || isFull()) return
     counts.bytes += payload.length + topic.length
-    messages.push({
+    const message = {
       topic,
       payload: Uint8Array.from(payload),
       arrivedMs: listening.now(),
       isRetained: retain,
-    })
+    }
+    messages.push(message)
+    rebirths?.take(message)
   })
   try {
     await raceAbort(client.subscribeAsync(filter, { qos: 0 }), AbortSignal.timeout(TIMEOUT_MS)).catch(
       fail(`check that the login may subscribe to ${filter}`),
     )
+    rebirths?.request(findNamedNode(filter))
     await listenFor(`${address}/${filter}`, listening, () =>
       client.connected && !isFull() ? `${messages.length} messages` : undefined,
     )
-    const warnings = [
+    const problems = [
       ...(client.connected ? [] : ['the broker closed the connection, so init stopped listening early']),
       ...(isFull()
         ? [`init stopped listening after ${messages.length} messages, which is all that it keeps`]
         : []),
       ...(counts.tooLarge > 0 ? [`${counts.tooLarge} messages exceed the limit of ${MAX_BYTES} bytes`] : []),
     ]
-    return { messages, warnings }
+    return { messages, problems, requested: [...(rebirths?.topics ?? [])] }
   } finally {
     await raceAbort(client.endAsync(), AbortSignal.timeout(TIMEOUT_MS)).catch(() => client.stream.destroy())
   }

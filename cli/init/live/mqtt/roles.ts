@@ -1,15 +1,16 @@
-// Finds the fields of the messages that are no readings: their time and their quality.
+// Finds the fields of the messages that have their time.
 import { TimestampReader } from '#edge-agent/collector/payloads/timestamps.ts'
 import { MAX_CLOCK_SKEW_MS } from '#edge-agent/collector/intake/row-builder.ts'
 import { formatDuration } from '#util/text/duration.ts'
 import { getQuantile } from '../../columns/order.ts'
-import { type DecodedReading, VALUE_KEYS } from './readings.ts'
+import { type Remark, warn } from '../../decisions.ts'
+import type { DecodedReading } from './readings.ts'
 
 export interface Clock {
   readonly timestamp?: string
   /** All fields with times. */
   readonly paths: readonly string[]
-  readonly warnings: readonly string[]
+  readonly remarks: readonly Remark[]
 }
 
 export type Values = ReadonlyMap<
@@ -25,10 +26,6 @@ const RETENTION_MS = 30 * DAY_MS
 const ZONE_MS = 20 * 60_000
 const TIME_NAME = /time|date|seen$|origin$|(?:^|[._])(?:ts|t|at|epoch)$/i
 const FIRST_DATE_MS = Date.UTC(2000, 0)
-const QUALITY_NAME = /(?:^|\.)(q|qv|quality)$/i
-const GOOD = /^(?:true|good|192)$/i
-/** The numbers are the bad and uncertain codes of OPC Classic. */
-const BAD = /^(?:false|bad.*|uncertain.*|0|4|8|12|16|20|24|28|32|64|68|80|84|88)$/i
 
 export function groupByPath(readings: readonly DecodedReading[], part: 'values' | 'context'): Values {
   const all = readings.flatMap((reading) =>
@@ -69,37 +66,21 @@ export function findClock(context: Values, total: number, timeZone: string | und
     .sort(
       (one, other) => Math.round(Math.abs(one.lagMs) / ZONE_MS) - Math.round(Math.abs(other.lagMs) / ZONE_MS),
     )
-  if (!best) return { paths, warnings: [] }
+  if (!best) return { paths, remarks: [] }
   const { path, lagMs, isLocal } = best
   if (lagMs > -MAX_CLOCK_SKEW_MS && lagMs < (isLocal ? ZONE_MS : RETENTION_MS))
-    return { timestamp: path, paths, warnings: [] }
+    return { timestamp: path, paths, remarks: [] }
   const remedy = isLocal
     ? 'if they are local times, add --set time.timeZone=ZONE'
     : "correct the devices' clocks"
   const distance = `${formatDuration(Math.abs(lagMs) / 1000)} ${lagMs > 0 ? 'behind' : 'ahead of'} this machine's clock`
   return {
     paths,
-    warnings: [`the times in field ${path} are ${distance}, so the time of arrival is used; ${remedy}`],
+    remarks: [
+      warn(path, `the times in field ${path} are ${distance}`, {
+        choice: 'the time of arrival is used',
+        flag: remedy,
+      }),
+    ],
   }
-}
-
-/** Returns the flag's name, and the paths that have it. `excluded` are the fields that the user has named otherwise. */
-export function findQuality(
-  context: Values,
-  excluded: readonly (string | undefined)[],
-): { field?: string | undefined; paths: string[] } {
-  const isFlag = ([path, all]: [string, readonly { readonly value: unknown }[]]): boolean => {
-    const [, name] = QUALITY_NAME.exec(path) ?? []
-    if (name === undefined || excluded.includes(path) || excluded.includes(name)) return false
-    // Without a value beside it, the quality is that of a product.
-    const hasValue = VALUE_KEYS.some((key) => context.has(path.slice(0, -name.length) + key))
-    const texts = all.map(({ value }) => String(value))
-    return (
-      (hasValue || name.length <= 2) &&
-      texts.some((text) => GOOD.test(text)) &&
-      texts.every((text) => GOOD.test(text) || BAD.test(text))
-    )
-  }
-  const paths = [...context].filter(isFlag).map(([path]) => path)
-  return { field: QUALITY_NAME.exec(paths[0] ?? '')?.[1], paths }
 }

@@ -10,6 +10,7 @@ import { type Link, OpcUaConnection, SETUP_MS } from '#edge-agent/collector/sour
 import { decodeVariant } from '#edge-agent/collector/sources/opcua/nodes.ts'
 import type { Secret } from '#edge-agent/collector/sources/secret.ts'
 import { tryCall } from '#util/attempt.ts'
+import { note, type Remark, warn } from '../../decisions.ts'
 import type { Request } from '../../settings.ts'
 import { getQuantile } from '../../columns/order.ts'
 import { formatCells } from '../../columns/profile.ts'
@@ -114,7 +115,7 @@ function proposeSensor(
   recording: Recording,
   stepSeconds: number,
 ): ProposedSensor {
-  const { name: machine, variables, samples, isComplete } = recording
+  const { name: machine, variables, samples } = recording
   const columns = variables.flatMap(({ field, path }, at) => {
     const all = samples.map(({ values }) => values[at])
     const indices = [...(all.find((value) => Array.isArray(value)) ?? [0]).keys()]
@@ -168,21 +169,54 @@ function proposeSensor(
     fields,
     rows: new Map([[ONLY_NODE, rows]]),
     hasDevices: true,
-    notes:
-      unusable.length > 0
-        ? [`the sensor leaves out ${formatCells(unusable)}: they had no good number or word, or are too many`]
-        : [],
-    warnings: [
-      ...(isComplete
-        ? []
-        : [
-            `init browses ${LIMITS.depth} levels, ${LIMITS.nodes} nodes and ${MAX_PROPERTIES} variables, and the server has more; name a deeper node with --browse`,
-          ]),
-      ...(repeats > 0 && 2 * repeats >= usable.length
-        ? [
-            `the variables below ${machine} look like those of several machines, but a sensor reads one; name it with --browse`,
-          ]
-        : []),
+    remarks: [
+      ...listRemarks(recording, unusable, repeats > 0 && 2 * repeats >= usable.length),
+      ...countBad(usable),
     ],
   }
+}
+
+function countBad(
+  columns: readonly { readonly long: string; readonly values: readonly unknown[] }[],
+): Remark[] {
+  const bad = columns.flatMap(({ long, values }) =>
+    values.filter((value) => value === undefined).map(() => long),
+  )
+  const evidence = `${bad.length} values of ${formatCells([...new Set(bad)])} were bad or unreadable`
+  return bad.length > 0
+    ? [warn('variables', evidence, { choice: 'a collector would have dropped them' })]
+    : []
+}
+
+function listRemarks(
+  { name, isComplete }: Recording,
+  unusable: readonly string[],
+  hasRepeats: boolean,
+): Remark[] {
+  const limits = `${LIMITS.depth} levels, ${LIMITS.nodes} nodes and ${MAX_PROPERTIES} variables`
+  return [
+    ...(unusable.length > 0
+      ? [
+          note('variables', `${formatCells(unusable)} had no good number or word, or are too many`, {
+            choice: 'the sensor leaves them out',
+          }),
+        ]
+      : []),
+    ...(isComplete
+      ? []
+      : [
+          warn('variables', `init browses ${limits}, and the server has more`, {
+            flag: 'name a deeper node with --browse',
+          }),
+        ]),
+    ...(hasRepeats
+      ? [
+          warn(
+            'device',
+            `the variables below ${name} look like those of several machines, but a sensor reads one`,
+            { flag: 'name it with --browse' },
+          ),
+        ]
+      : []),
+  ]
 }

@@ -1,0 +1,126 @@
+// Measures how the readings with different values of a field follow each other. The readings of a state replace
+// those of the previous state, whereas those of a second series come in addition.
+import { listSteps } from '#data-readers/cells/table.ts'
+import { sum } from '#util/sum.ts'
+import { getQuantile } from '../../columns/order.ts'
+
+export interface Timing {
+  /** Ascending. */
+  readonly times: readonly number[]
+  /** For each reading, the number of its instant. Readings that are sent together share one. */
+  readonly instants: readonly number[]
+}
+
+export interface Pattern {
+  /**
+   * `simultaneous`: different texts share instants. `independent`: one text keeps its own rhythm among the others.
+   * `turns`: it does, but all readings together have one rhythm too. `irregular` and `successive`: the text changes
+   * often or rarely.
+   */
+  readonly timing: 'simultaneous' | 'independent' | 'turns' | 'irregular' | 'successive'
+  /** Whether each text returns at a steady rate. */
+  readonly isRegular: boolean
+  /** Whether some number is much closer to the last one with the same text than to the one just before. */
+  readonly separatesValues: boolean
+}
+
+/** Readings share an instant if they are closer than this share of the usual pause. */
+const INSTANT_SHARE = 0.1
+/** The width of an instant if the readings are too few to have a usual pause. */
+const INSTANT_MS = 50
+/** Fewer repetitions show no rhythm. */
+const MIN_REPEATS = 3
+/** A random state can keep a rhythm by chance, but not for this many repetitions. */
+const SURE_REPEATS = 10
+/** Allows for lost and delayed messages. */
+const NEARLY_ALL = 0.8
+/** A clock is much coarser than another if its pauses are this many times as long. */
+const COARSER = 4
+/** A pause in which a reading was replaced is twice as long as the others. */
+const STEADY = 1.5
+/** A text changes often if it does in this share of the readings. */
+const OFTEN = 0.25
+
+/** `order` sorts the readings. Their own time counts, unless it is much coarser than their arrival. */
+export function groupIntoInstants(
+  clocks: readonly (readonly [ownMs: number, arrivedMs: number])[],
+): Timing & { order: number[] } {
+  const [own = 0, arrived = 0] = [0, 1].map((at) => getUsualPause(clocks.map((each) => each[at] ?? 0)))
+  const getTime = (at: number): number => clocks[at]?.[arrived > 0 && COARSER * arrived < own ? 1 : 0] ?? 0
+  const order = [...clocks.keys()].sort((one, other) => getTime(one) - getTime(other))
+  const times = order.map(getTime)
+  const number = (widthMs: number): number[] => {
+    let instant = 0
+    return times.map((time, at) => (instant += Number(time - (times[at - 1] ?? time) > widthMs)))
+  }
+  const instants = number(INSTANT_SHARE * getUsualPause(times))
+  return { order, times, instants: (instants.at(-1) ?? 0) + 1 < MIN_REPEATS ? number(INSTANT_MS) : instants }
+}
+
+/** Half of the time passes in pauses of at least this length, however many readings come in each burst. */
+function getUsualPause(times: readonly number[]): number {
+  const pauses = listSteps(times.toSorted((one, other) => one - other)).sort((one, other) => other - one)
+  let rest = sum(pauses) / 2
+  return pauses.find((pause) => (rest -= pause) <= 0) ?? 0
+}
+
+export function judgeField(
+  texts: readonly string[],
+  timing: Timing,
+  columns: readonly (readonly number[])[],
+): Pattern {
+  const [common = [], second = []] = [...Map.groupBy(texts.keys(), (at) => texts[at]).values()].sort(
+    (one, other) => other.length - one.length,
+  )
+  const sets = [...Map.groupBy(texts, (_, at) => timing.instants[at]).values()].map((own) => new Set(own))
+  const withOthers = sets.filter((set) => set.size > 1 || !set.has(texts[common[0] ?? 0] ?? ''))
+  const shared = withOthers.filter(({ size }) => size > 1).length
+  const isSimultaneous =
+    shared >= NEARLY_ALL * withOthers.length && shared >= Math.min(MIN_REPEATS, sets.length)
+  const rhythm = isSimultaneous ? 'simultaneous' : findRhythm(common, second, timing.times)
+  const changes = texts.filter((text, at) => at > 0 && text !== texts[at - 1]).length
+  const isOften = changes >= OFTEN * texts.length
+  const distinct = new Set(texts).size
+  return {
+    timing: rhythm ?? (isOften ? 'irregular' : 'successive'),
+    isRegular: isSimultaneous
+      ? sets.filter(({ size }) => size === distinct).length >= NEARLY_ALL * sets.length
+      : rhythm !== undefined,
+    // Most fields never need this, and it costs a pass over all columns.
+    get separatesValues() {
+      return columns.some((numbers) => separates(texts, numbers))
+    },
+  }
+}
+
+/** `common` and `second` are the positions of the two most frequent texts. */
+function findRhythm(
+  common: readonly number[],
+  second: readonly number[],
+  times: readonly number[],
+): 'independent' | 'turns' | undefined {
+  const listPauses = (positions: readonly number[]): number[] =>
+    listSteps(positions.map((at) => times[at] ?? 0))
+  const isSteady = (pauses: readonly number[], usual = pauses): boolean =>
+    getQuantile(pauses, NEARLY_ALL) < STEADY * getQuantile(usual, 1 - NEARLY_ALL)
+  const pauses = listPauses(common)
+  const interrupted = pauses.filter((_, at) => (common[at + 1] ?? 0) - (common[at] ?? 0) > 1)
+  if (interrupted.length < MIN_REPEATS || !isSteady(interrupted, pauses)) return undefined
+  if (interrupted.length < SURE_REPEATS && !isSteady(listPauses(second))) return undefined
+  return interrupted.length === pauses.length && isSteady(listSteps([...times])) ? 'turns' : 'independent'
+}
+
+function separates(texts: readonly string[], numbers: readonly number[]): boolean {
+  const last = new Map<string, number>()
+  let within = 0
+  let between = 0
+  for (const [at, text] of texts.entries()) {
+    const number = numbers[at] ?? 0
+    const same = last.get(text)
+    last.set(text, number)
+    if (same === undefined || text === texts[at - 1]) continue
+    within += Math.abs(number - same)
+    between += Math.abs(number - (numbers[at - 1] ?? 0))
+  }
+  return 2 * within < between
+}

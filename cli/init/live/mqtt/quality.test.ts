@@ -1,0 +1,75 @@
+import { expect, it } from 'vitest'
+import { Intake } from '#edge-agent/collector/intake/intake.ts'
+import { toPayloadBytes } from '#edge-agent/collector/testing/sensors.ts'
+import { toCollectorSensor } from '../sensor.ts'
+import { listenTo, NOW } from './testing/plant.ts'
+
+const BAD = { Code: 0x80_31_00_00, Symbol: 'BadNoCommunication' }
+const SourceTimestamp = new Date(NOW).toISOString()
+/** Returns a message with the value and the fields of its flag. */
+type Form = (value: number, flag: object) => unknown
+const ua: Form = (Value, flag) => ({ Payload: { Heat: { Value, SourceTimestamp, ...flag } } })
+const variant: Form = (Body, flag) => ({ Heat: { Value: { Body }, SourceTimestamp, ...flag } })
+const kepware: Form = (v, flag) => ({ values: [{ id: 'Heat', v, ...flag }] })
+const nested: Form = (value, flag) => ({ heat: { value, ...flag } })
+const flat: Form = (heat, flag) => ({ heat, ...flag })
+const influx: Form = (heat, flag) => `opcua heat=${heat},Quality=${JSON.stringify(Object.values(flag)[0])}`
+
+const CASES: [string, Form, good: object, bad: object][] = [
+  ['an OPC UA object', ua, {}, { StatusCode: BAD }],
+  ["the specification's name", ua, {}, { Status: BAD }],
+  ['an OPC UA number', ua, {}, { Status: BAD.Code }],
+  ['an uncertain code', ua, {}, { StatusCode: 0x40_90_00_00 }],
+  ['an explicit 0', ua, { StatusCode: 0 }, { StatusCode: BAD.Code }],
+  ['a good object', ua, { StatusCode: { Code: 0, Symbol: 'Good' } }, { StatusCode: BAD }],
+  ['an empty object', ua, { Status: {} }, { Status: BAD }],
+  ['a symbol', ua, { Status: 'Good' }, { Status: BAD.Symbol }],
+  ['a variant', variant, {}, { Status: BAD.Code }],
+  ['Kepware', kepware, { q: true }, { q: false }],
+  ['OPC Classic', nested, { quality: 192 }, { quality: 24 }],
+  ['a switch', nested, { quality: 1 }, { quality: 0 }],
+  ['a word beside the value', nested, { status: 'OK' }, { status: 'timeout' }],
+  ['a flat message', flat, { quality: 'GOOD' }, { quality: 'BAD' }],
+  [
+    'Telegraf',
+    influx,
+    { Quality: 'The operation succeeded. StatusGood (0x0)' },
+    { Quality: 'StatusBad (0x80000000)' },
+  ],
+]
+
+it.each(
+  CASES.flatMap((each) =>
+    [true, false].map(
+      (isHeard) => [each[0], isHeard, ...each.slice(1)] as [string, boolean, Form, object, object],
+    ),
+  ),
+)('drops exactly the bad values of %s (heard while listening: %s)', (...[, isHeard, form, good, bad]) => {
+  const { sensor, fields } = listenTo('+', (tick) => [
+    ['p1', isHeard && tick % 5 === 4 ? form(0, bad) : form(20 + tick, good)],
+  ])
+  const stored: unknown[] = []
+  const properties = fields.map(({ property }) => property)
+  const intake = new Intake(toCollectorSensor({ ...sensor.fields, properties }), 'edge', ({ values }) =>
+    stored.push(values[0]),
+  )
+  for (const content of [form(21, good), form(0, bad), form(23, good)])
+    intake.take({ topic: 'p1', payload: toPayloadBytes(content), arrivedMs: NOW })
+  expect(stored).toEqual([21, 23])
+})
+
+it.each<[string, (tick: number) => unknown, warning: string[]]>([
+  ['a measurement', (tick) => ({ heat: tick, quality: 190 + (tick % 4) }), []],
+  ["a machine's state", (tick) => ({ heat: tick, status: tick < 9 ? 'ok' : 'fault' }), []],
+  [
+    'a flag for one field',
+    (tick) => ({ heat: tick, heat_quality: tick < 9 ? 'good' : 'bad' }),
+    ['heat_quality'],
+  ],
+  ['an unknown code', (tick) => ({ heat: { value: tick, quality: 0 } }), ['quality']],
+  ['the opposite of a flag', (tick) => ({ heat: { value: tick, invalid: tick > 9 } }), ['invalid']],
+])('drops nothing because of %s', (_name, publish, doubted) => {
+  const { sensor, remarks } = listenTo('+', (tick) => [['p1', publish(tick)]])
+  expect(sensor.fields.quality).toBeUndefined()
+  expect(remarks.filter(({ kind }) => kind === 'warning').map(({ subject }) => subject)).toEqual(doubted)
+})

@@ -1,0 +1,201 @@
+// Finds the field with which senders mark bad values. Its flags are rated as those of a file are, and the sensor lists
+// the good ones wherever the collector's default would judge one of them differently.
+import { GOOD_FLAGS, UA_STATUS, UA_UNCERTAIN } from '#edge-agent/collector/payloads/quality.ts'
+import { sumBy } from '#util/sum.ts'
+import { formatCells } from '../../columns/profile.ts'
+import { isQualityName, rateFlags } from '../../columns/quality.ts'
+import { note, type Remark, type SensorFields, warn } from '../../decisions.ts'
+import { hasOnlyValues, VALUE_KEYS } from './readings.ts'
+import type { Values } from './roles.ts'
+
+export interface ProposedQuality {
+  readonly setting: SensorFields['quality']
+  /** The fields that have its flags. */
+  readonly paths: readonly string[]
+  /** The fields that may be flags too. */
+  readonly doubted: readonly string[]
+  readonly remarks: readonly Remark[]
+}
+
+/** One path with flags. */
+interface Place {
+  readonly path: string
+  readonly name: string
+  /** Code or Symbol, if the flag is an OPC UA object. */
+  readonly part: string | undefined
+  readonly texts: readonly string[]
+  readonly isBesideValue: boolean
+  /** The number of values that it could rate. */
+  readonly values: number
+}
+
+interface Candidate {
+  readonly name: string
+  readonly places: readonly Place[]
+  readonly setting: NonNullable<SensorFields['quality']>
+  readonly others: readonly string[]
+  readonly verdict: 'flag' | 'likely' | 'doubt' | 'none'
+}
+
+const FLAG_PATH = /^(|.*?\.)(?:(Status(?:Code)?)\.(Code|Symbol)|([^.]+))$/
+/** Gateways such as Kepware abbreviate the name. */
+const SHORT_NAME = /^qv?$/i
+const VALUE_PATH = new RegExp(`^(.*\\.|)(?:${VALUE_KEYS.join('|')})(?:\\.Body)?(?:\\.\\d+)?$`)
+/** Only a DataValue of OPC UA has these. */
+const UA_TIME = /(?:^|\.)(?:Source|Server)Timestamp$/
+/** Good codes other than 0 have at least the bit that announces further details. */
+const UA_DETAIL = 0x400
+/** The limit of quality.good. */
+const MAX_GOOD = { flags: 16, length: 64 }
+const ASSUMED = note(
+  'StatusCode',
+  'OPC UA sends a status only with values that are not good, and init has heard none',
+  {
+    choice: 'the sensor drops any value with a bad Status or StatusCode',
+  },
+)
+
+/** `excluded` are the fields that the user has named otherwise. */
+export function findQuality(
+  context: Values,
+  total: number,
+  excluded: readonly (string | undefined)[],
+): ProposedQuality {
+  const places = listPlaces(context, total).filter(
+    ({ path, name }) => !excluded.includes(path) && !excluded.includes(name),
+  )
+  const candidates = [...Map.groupBy(places, ({ name }) => name)].map(([name, own]) => judge(name, own))
+  const chosen =
+    candidates.find(({ verdict }) => verdict === 'flag') ??
+    candidates.find(({ verdict }) => verdict === 'likely')
+  // Either of OPC UA's two names covers the other.
+  const isCovered = ({ name, verdict }: Candidate): boolean =>
+    name === chosen?.name ||
+    (verdict === 'flag' && UA_STATUS.test(name) && UA_STATUS.test(chosen?.name ?? ''))
+  const doubted = candidates.filter((each) => each.verdict !== 'none' && !isCovered(each))
+  const isAssumed =
+    !chosen &&
+    [...context.keys()].some((path) => UA_TIME.test(path)) &&
+    !excluded.some((name) => UA_STATUS.test(name ?? ''))
+  const listPaths = (all: readonly Candidate[]): string[] =>
+    all.flatMap((each) => each.places.map(({ path }) => path))
+  return {
+    setting: isAssumed ? { field: 'StatusCode' } : chosen?.setting,
+    paths: listPaths(candidates.filter(isCovered)),
+    doubted: listPaths(doubted),
+    remarks: [
+      ...(chosen ? [describe(chosen, context)] : []),
+      ...(isAssumed ? [ASSUMED] : []),
+      ...doubted.map(describeDoubt),
+    ],
+  }
+}
+
+function listPlaces(context: Values, total: number): Place[] {
+  const counts = new Map([...context].map(([path, all]) => [VALUE_PATH.exec(path)?.[1], all.length]))
+  return [...context].flatMap(([path, all]) => {
+    const [, parent = '', status, part, name = status ?? ''] = FLAG_PATH.exec(path) ?? []
+    if (!SHORT_NAME.test(name) && !isQualityName(name, 'long')) return []
+    if (all.some(({ reading }) => hasOnlyValues(reading.entry))) return []
+    // OPC UA writes a good status as null or {}, if at all.
+    const texts = all.map(({ value }) => (value === null && UA_STATUS.test(name) ? '' : String(value).trim()))
+    return { path, name, part, texts, isBesideValue: counts.has(parent), values: counts.get(parent) ?? total }
+  })
+}
+
+function judge(name: string, places: readonly Place[]): Candidate {
+  const part = ['Code', 'Symbol'].find((each) => places.some((place) => place.part === each))
+  const rated = places.filter((place) => place.part === part)
+  const texts = rated.flatMap((place) => place.texts).filter((text) => text !== '')
+  const isBesideValue = places.some((place) => place.isBesideValue)
+  const { good, others, areKnown } = rate(name, [...new Set(texts)], isBesideValue)
+  const isOther = new Set(others)
+  const bad = texts.filter((text) => isOther.has(text)).length
+  // The collector takes any object for a bad flag, and so it must look inside if good ones are objects too.
+  const isInside =
+    UA_STATUS.test(name) &&
+    ((part !== undefined && good.length > 0) || places.some((place) => place.texts.includes('')))
+  const isKept = (text: string): boolean => GOOD_FLAGS.includes(text.toLowerCase())
+  const listed = good.filter(({ length }) => length <= MAX_GOOD.length).slice(0, MAX_GOOD.flags)
+  const setting = {
+    field: isInside ? `${name}.${part ?? 'Code'}` : name,
+    ...(listed.length > 0 && (!good.every(isKept) || others.some(isKept)) && { good: listed }),
+  }
+  // A value without a flag is good.
+  const kept =
+    Math.max(
+      texts.length,
+      sumBy(rated, ({ values }) => values),
+    ) - bad
+  const evidence = { hasGood: good.length > 0, others, areKnown, kept, bad }
+  return {
+    name,
+    places,
+    setting,
+    others,
+    verdict: isBesideValue ? judgeBeside(name, evidence) : judgeAlone(name, evidence),
+  }
+}
+
+/** One code alone does not show its scheme, but the protocol's field does. */
+function rate(name: string, texts: readonly string[], isBesideValue: boolean): ReturnType<typeof rateFlags> {
+  const isUa = texts.every(
+    (text) => text.endsWith('(0x0)') || (UA_STATUS.test(name) && (text === '0' || Number(text) >= UA_DETAIL)),
+  )
+  const isSwitch =
+    isBesideValue &&
+    !/status/i.test(name) &&
+    texts.includes('1') &&
+    texts.every((text) => text === '0' || text === '1')
+  if (isSwitch)
+    return { good: ['1'], others: texts.filter((text) => text === '0'), areBad: true, areKnown: false }
+  const hint = isUa && !texts.includes(String(UA_UNCERTAIN)) ? String(UA_UNCERTAIN) : undefined
+  const rated = rateFlags(hint ? [...texts, hint] : texts, 'long')
+  return { ...rated, others: rated.others.filter((text) => text !== hint) }
+}
+
+interface Evidence extends Pick<Candidate, 'others'> {
+  readonly hasGood: boolean
+  readonly areKnown: boolean
+  /** The numbers of values that the flag would keep and drop. */
+  readonly kept: number
+  readonly bad: number
+}
+
+function judgeBeside(name: string, { areKnown, kept, bad }: Evidence): Candidate['verdict'] {
+  // Here true would be the bad flag.
+  if (/invalid/i.test(name)) return 'doubt'
+  if (areKnown && kept > 0) return 'flag'
+  return kept > bad ? 'likely' : 'doubt'
+}
+
+/** Without a value beside it, a quality may be that of a product, and a status that of the machine. */
+function judgeAlone(name: string, { hasGood, others, areKnown, kept, bad }: Evidence): Candidate['verdict'] {
+  if (!areKnown) return 'none'
+  const isUa = others.some(
+    (text) => Number(text) >= UA_UNCERTAIN || /^(?:Bad|Uncertain)_?[A-Z][a-z]/.test(text),
+  )
+  if ((hasGood && SHORT_NAME.test(name)) || (isUa && kept > 0)) return 'flag'
+  if (isQualityName(name, 'wide') && kept > bad) return 'likely'
+  return hasGood && bad > 0 ? 'doubt' : 'none'
+}
+
+function describe({ name, others, verdict }: Candidate, context: Values): Remark {
+  const heard = others.length > 0 ? `, unlike ${formatCells(others)}` : ''
+  const details = {
+    choice: `a value is dropped unless its flag is good${heard}`,
+    flag: context.has(name) ? `--ignore ${name} keeps all` : 'to keep all, remove quality from the sensor',
+  }
+  return verdict === 'flag'
+    ? note(name, `field ${name} rates the values`, details)
+    : warn(name, `field ${name} seems to rate the values`, details)
+}
+
+const describeDoubt = ({ name, others }: Candidate): Remark =>
+  warn(
+    name,
+    `field ${name} may rate the values${others.length > 0 ? ` as ${formatCells(others)}` : ''}, but the sensor does not use it`,
+    {
+      flag: `to drop bad values, set the sensor's quality: {field: ${name}, good: [VALUE]}`,
+    },
+  )
