@@ -1,5 +1,5 @@
 // Finds the columns that number patients, users or engines, by their values as well as their names.
-import { isNamedLikeSubject, NUMBER, PERSON, THING, toPlain } from '#data-readers/cells/names.ts'
+import { isNamedLikeSubject, PERSON, THING, toPlain } from '#data-readers/cells/names.ts'
 import { sum, sumBy } from '#util/sum.ts'
 import { type RowProfile, toNumber } from './profile.ts'
 
@@ -21,10 +21,6 @@ interface Layout {
   readonly runs: number
 }
 
-/** These also name quantities, such as an engine's size. */
-const HINT = new RegExp(
-  `engine|vehicle|asset|battery|serial|trial|run|case|driver|player|client|pat|${NUMBER}$`,
-)
 /** Nodes may hold different periods or age groups, and their rows may be sorted by them. */
 export const QUANTITY = /time|date|year|^yr|month|mnth|week|day|doy|hour|cycle|age$|period|step|visit/
 /** With this many values on each node, a name is evidence enough. */
@@ -105,7 +101,6 @@ function rateUnnamed(
   const signs = [
     isApart,
     isRun,
-    HINT.test(toPlain(column.name)),
     isApart && layout.sizes.every((sizes) => new Set(sizes.values()).size === 1),
     others.some((other) => isConstantWithin(other, column) && !isSortedLike(other)),
     isRun && others.some((other) => other.isNumeric && isCounter(other, column)),
