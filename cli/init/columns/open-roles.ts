@@ -1,5 +1,6 @@
 // Finds the columns whose role only the user knows, and asks about those for which the answer matters.
 import { PERSON, toPlain } from '#data-readers/cells/names.ts'
+import { listSteps } from '#data-readers/cells/table.ts'
 import { quote } from '#data-readers/table/diagnosis.ts'
 import { formatCommand } from '#local/folder/trainers.ts'
 import { sum } from '#util/sum.ts'
@@ -8,6 +9,7 @@ import { isAnswered } from './answers.ts'
 import type { ColumnChoice } from './choose-inputs.ts'
 import { createEffectMeter, type GroupEffect } from './group-effect.ts'
 import { hasCategories } from './inputs.ts'
+import { getQuantile } from './order.ts'
 import { hasRows, isListable, type Profile, type RowProfile } from './profile.ts'
 import { isConstantWithin } from './subjects.ts'
 import { getLearnedLabel } from './target.ts'
@@ -32,18 +34,21 @@ const MIN_KNOWN = 0.5
 const MIN_COUNTED = 100
 /** On average, this many rows have each number of a counter that several series share. */
 const MIN_SHARED_COUNTS = 1.5
+/** A row number has gaps of about this size if other rows were removed. */
+const MAX_ROW_STEP = 10
 const LEFT_OUT = new Set<Profile['kind']>(['identifier', 'text', 'subject', 'person'])
 
 /** `hasFixedGroups` says that the user or the source has settled the subjects. */
 export function askAboutRoles(choice: ColumnChoice, hasFixedGroups: boolean): Remark[] {
   const { all, inputs, order, target } = choice
   const label = getLearnedLabel(target)
-  // A window takes no categories.
-  if (!hasRows(label) || inputs.some(({ window }) => window)) return []
+  if (!hasRows(label)) return []
   const used = inputs.flatMap(({ columns }) => columns).filter(hasRows)
   const columns = all.filter(hasRows).filter((column) => column !== label)
   const groups = columns.filter(({ name }) => order.fields.groupBy?.includes(name))
-  const candidates = columns.filter(repeats).flatMap((column) => {
+  // A window takes no categories.
+  const repeated = inputs.some(({ window }) => window) ? [] : columns.filter(repeats)
+  const candidates = repeated.flatMap((column) => {
     const role = groups.includes(column) ? 'subject' : used.includes(column) ? 'number' : 'left out'
     return isOpen(column, role, hasFixedGroups) ? ({ column, role } as const) : []
   })
@@ -68,17 +73,22 @@ export function askAboutRoles(choice: ColumnChoice, hasFixedGroups: boolean): Re
   ]
 }
 
-/** If each file holds one engine, or all engines start together, their age looks like a row number that they share. */
+/**
+ * If each file holds one engine, or all engines start together, their age looks like a row number that they share. A
+ * steadily growing quantity differs from a row number by its gaps.
+ */
 function mayBeAge({ kind, cells }: RowProfile): boolean {
   const all = kind === 'counter' ? cells.flat() : []
-  return all.length >= MIN_COUNTED && all.length >= MIN_SHARED_COUNTS * new Set(all).size
+  if (all.length < MIN_COUNTED) return false
+  const step = getQuantile(listSteps(all.map(Number).sort((one, other) => one - other)))
+  return all.length >= MIN_SHARED_COUNTS * new Set(all).size || step > MAX_ROW_STEP
 }
 
 function askAboutCounter({ name }: RowProfile, trend: number): Remark[] {
   if (trend < MIN_SHARE) return []
   const evidence = `${quote(name)} counts up like a row number, but explains ${formatPercent(trend)} of the label's variance`
-  const text = `Column ${evidence}. Is it a number (an age that new rows will have too), or left out? [left out]`
-  const flag = `it is now left out. If it is an age that new rows will have too, start again with --number ${formatCommand([name])}`
+  const text = `Column ${evidence}. Is it a number (an age or a total that new rows will have too), or left out? [left out]`
+  const flag = `it is now left out. If it is an age or a total that new rows will have too, start again with --number ${formatCommand([name])}`
   return [
     warn(name, evidence, {
       choice: 'its role matters',

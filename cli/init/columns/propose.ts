@@ -8,6 +8,7 @@ import {
   type Remark,
   set,
   setFields,
+  warn,
 } from '../decisions.ts'
 import { describeBuiltIn } from '../model/describe-built-in.ts'
 import { extend, type Proposal } from '../proposal.ts'
@@ -25,7 +26,7 @@ import { listColumnRoles } from './list-roles.ts'
 import { fitOutput, noteGuesses, type Signature } from './match-model.ts'
 import { askAboutRoles } from './open-roles.ts'
 import type { Order } from './order.ts'
-import { hasRows, listNames, type Profile } from './profile.ts'
+import { formatNames, hasRows, listNames, type Profile } from './profile.ts'
 import { measureScales, STANDARD_REASON } from './scales.ts'
 import type { ProfiledSource } from './source.ts'
 import { getLearnedLabel, proposeScoring, type Target, type TargetFlags } from './target.ts'
@@ -103,6 +104,7 @@ function listRemarks(source: ProfiledSource, choice: ColumnChoice, flags: Target
     ...(guess && !isCovered ? [guess] : []),
     ...order.warnings,
     ...asked,
+    ...(source.isExcerpt ? warnOfBriefSigns(choice) : []),
     ...warnOfCopies(compared.filter(hasRows), groups),
     ...listed.flatMap((column) => warnOfDisagreement(column, nodes, column === label, source.adviseMapping)),
     ...warnOfDistantTest(compared, nodes.length),
@@ -112,6 +114,22 @@ function listRemarks(source: ProfiledSource, choice: ColumnChoice, flags: Target
     ),
     // The groups of a series are mostly machines.
     ...describeListed(listed, order.holdsOutGroups ? groups : []),
+  ]
+}
+
+/** A tank that is filling also rises evenly for a while, and set points also differ between machines. */
+function warnOfBriefSigns({ all }: ColumnChoice): Remark[] {
+  const doubted = all.filter(({ kind, isNumeric }) => isNumeric && (kind === 'counter' || kind === 'address'))
+  if (doubted.length === 0) return []
+  return [
+    warn(
+      'counters',
+      `in the short time that init listened, ${formatNames(doubted)} behaved like counters or addresses`,
+      {
+        choice: 'they are no inputs',
+        flag: 'name real readings among them in --number',
+      },
+    ),
   ]
 }
 

@@ -12,8 +12,10 @@ import { findSubjects, staysOnNodes } from './subjects.ts'
 const MAX_ROWS = 2000
 /** A shorter series may rise by chance. */
 const MIN_STEPS = 4
-/** This share of a counter's steps is within one part in `jitterParts` of the usual step. Lost messages make the others. */
-const REGULAR = { share: 0.8, jitterParts: 10 }
+/** This share of a counter's steps is within one part in `jitterParts` of its unit, or of a multiple up to `lost`. */
+const REGULAR = { share: 0.8, jitterParts: 10, lost: 4 }
+/** Unless most messages are lost, this quantile of the steps is the unit. */
+const UNIT_QUANTILE = 0.25
 /** Measured numbers would have repeated this often, if they were as dense as those of a column without any repeat. */
 const MIN_EXPECTED_REPEATS = 10
 /** A shuffled numbering fills this share of its range, and a sorted one may have any gaps. */
@@ -50,7 +52,7 @@ export function refineColumns(
     if (numbersRows(column)) return 'counter'
     if (!devices.includes(column) && countsUp(column, series)) return 'counter'
     // A patient's weight is still a quantity for the next patient, and the series' keys are only a guess.
-    const mayBeAddress = !column.isNumeric || (keys.length > 0 && !order.holdsOutGroups)
+    const mayBeAddress = !column.isNumeric || (column.isInteger && keys.length > 0 && !order.holdsOutGroups)
     if (mayBeAddress && !devices.includes(column) && namesEach(column, devices)) return 'address'
     return people.has(column) ? 'person' : undefined
   }
@@ -148,10 +150,14 @@ function countsUp(column: RowProfile, series: readonly Series[]): boolean {
   return long.length > 0 && long.every(risesEvenly) && !restartsLater(all, series)
 }
 
+/** The mean of several counts has a fraction, but a counter's unit is whole. */
 function risesEvenly(values: readonly number[]): boolean {
   const steps = listSteps(values)
-  const usual = getQuantile(steps)
-  const regular = steps.filter((step) => Math.abs(step - usual) <= usual / REGULAR.jitterParts)
+  const usual = Math.round(getQuantile(steps, UNIT_QUANTILE))
+  const regular = steps.filter((step) => {
+    const multiple = Math.min(REGULAR.lost, Math.max(1, Math.round(step / usual)))
+    return Math.abs(step - multiple * usual) <= usual / REGULAR.jitterParts
+  })
   // A counter of 8 or 16 bits wraps around.
   const wraps = (at: number): boolean =>
     [2 ** 8, 2 ** 16, 2 ** 32].some(
