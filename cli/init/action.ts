@@ -26,7 +26,12 @@ export async function runInit(
 
 async function initFromData(folder: string, flags: InitFlags, now: Dependencies['now']): Promise<string[]> {
   const [{ init }, { askOnTerminal }] = await Promise.all([import('./init.ts'), import('./question.ts')])
-  const ask = process.stdin.isTTY && process.stderr.isTTY ? askOnTerminal : undefined
+  // While it asks, the terminal sends Ctrl-C as a key, which must not keep the guess.
+  const interrupt = (): void => void process.kill(process.pid, 'SIGINT')
+  const ask =
+    process.stdin.isTTY && process.stderr.isTTY
+      ? (question: string) => askOnTerminal(question, interrupt)
+      : undefined
   const show = (text: string): void => void process.stderr.write(text)
   return await init(folder, flags, ask, { show, now, isTerminal: process.stderr.isTTY })
 }

@@ -73,8 +73,9 @@ function toFlag(flag: Question['flag'], answer: string): Partial<InitFlags> {
   return task ? { task } : {}
 }
 
-/** The end of the input is an empty answer. */
-export async function askOnTerminal(question: string): Promise<string> {
+/** The end of the input is an empty answer, and so is Ctrl-C unless `onInterrupt` ends the program. */
+export async function askOnTerminal(question: string, onInterrupt?: () => void): Promise<string> {
   using terminal = createInterface({ input: process.stdin, output: process.stderr })
+  if (onInterrupt) terminal.on('SIGINT', onInterrupt)
   return await terminal.question(`${sanitize(question)} `).catch(() => '')
 }
