@@ -29,7 +29,7 @@ export interface ReadingColumn extends ColumnRules {
 
 const EVENTS = {
   bad: 'readings that are missing or infinite',
-  unknown: 'values that are missing or not among the categories or classes',
+  unknown: 'values that are not among the categories or classes',
   outOfRange: 'readings outside validRange',
   held: 'values that are held from an earlier reading',
   repeated: 'readings with the time of the previous one, as from overlapping files or a missing groupBy',
