@@ -1,4 +1,7 @@
 // Chooses the columns that the model takes, and whether a sample is one row or a window of rows.
+import { quote } from '#data-readers/table/diagnosis.ts'
+import { formatCommand } from '#local/folder/trainers.ts'
+import { warn } from '../decisions.ts'
 import { isAnswered } from './answers.ts'
 import { hasCategories, type Input } from './inputs.ts'
 import { matchInputs, type Signature } from './match-model.ts'
@@ -30,6 +33,9 @@ export interface ColumnChoice extends InputChoice {
   readonly target: Target
   readonly ignored: readonly Profile[]
 }
+
+/** The place of the choice in which the names of the groups are an input too. */
+const WITH_GROUPS = 3
 
 export function chooseInputs(columns: readonly Profile[], request: InputRequest): InputChoice {
   const { target, flags, model } = request
@@ -72,7 +78,9 @@ function attempt(
   const lists = versions.map((all) => listChoices(all, target, order, needsWindow))
   const choices =
     lists[0]?.flatMap((_, at) => lists.map((list) => list[at] ?? [])).filter(({ length }) => length > 0) ?? []
-  const chosen = lists.map(([first = []]) => first).find(({ length }) => length > 0)
+  const chosen = [...lists.map(([first = []]) => first), lists[1]?.[WITH_GROUPS] ?? []].find(
+    ({ length }) => length > 0,
+  )
   const window = needsWindow && { window: { rows: 0, order: 'RowsFirst' as const } }
   const inputs = model
     ? matchInputs(model.inputs, choices, needsWindow)
@@ -80,8 +88,19 @@ function attempt(
       ? [{ columns: chosen, encoding: 'oneHot' as const, ...window }]
       : []
   const used = new Map(inputs.flatMap((input) => input.columns).map((column) => [column.name, column]))
+  const people = refined.filter(
+    ({ kind, name }) =>
+      used.has(name) &&
+      (kind === 'person' || (kind === 'category' && order.fields.groupBy?.includes(name) === true)),
+  )
+  const warnings = people.map(({ name }) =>
+    warn(name, `the values of ${quote(name)} may name people, but the model needs this column`, {
+      choice: 'the manifests list them',
+      flag: `check them before you share the folder, and confirm with --category ${formatCommand([name])}`,
+    }),
+  )
   return {
-    order,
+    order: { ...order, warnings: [...order.warnings, ...warnings] },
     all: refined.map((column) => used.get(column.name) ?? column),
     inputs: inputs.map((input) =>
       withWindow(input, order, {
@@ -166,6 +185,7 @@ function listChoices(
     select(isUseful),
     select((column) => isUseful(column) || (column.kind === 'constant' && column.isNumeric)),
     select((column) => isUseful(column) && !hasCategories(column)),
+    select((column) => isUseful(column) || column.kind === 'category'),
     select(
       ({ kind, isNumeric }) => kind !== 'absent' && kind !== 'weight' && (isNumeric || kind === 'category'),
     ),

@@ -57,7 +57,7 @@ export function explainInput(column: Profile): Explained {
   if (answer) return { choice, evidence: `named in --${answer}` }
   if (choice === 'number')
     return isInteger
-      ? { choice, evidence: 'whole numbers', flag: '--category' }
+      ? { choice, evidence: 'whole numbers', flag: isListable(column) ? '--category' : '--ignore' }
       : { choice, evidence: 'numbers with fractions', flag: '--ignore' }
   const merged = [...missing.keys()].filter((text) => text.trim() !== '')
   const remark = markers

@@ -11,7 +11,7 @@ import { createEffectMeter, type GroupEffect } from './group-effect.ts'
 import { hasCategories } from './inputs.ts'
 import { getQuantile } from './order.ts'
 import { hasRows, isListable, type Profile, type RowProfile } from './profile.ts'
-import { isConstantWithin } from './subjects.ts'
+import { comesInRuns, isConstantWithin } from './subjects.ts'
 import { getLearnedLabel } from './target.ts'
 
 interface Doubt {
@@ -19,12 +19,19 @@ interface Doubt {
   readonly role: Role['choice']
   /** The share of the label's variance that is at stake. */
   readonly share: number
+  /** Whether it is a share of all variance, or else of what the inputs leave. */
+  readonly isOfAll: boolean
+  /** The number of different values. */
+  readonly size: number
 }
 
 /** A tenth of the variance is about 5 % of the RMSE. */
 const MIN_SHARE = 0.1
 /** The means of codes are unordered. A step or a peak in a quantity makes a smaller part of them so. */
 const MIN_UNORDERED = 1 / 3
+/** If a straight line explains more of what the groups do, beyond some noise, the order means something. */
+const MAX_TREND = 0.4
+const NOISE = 0.01
 /** With fewer rows for each value, a category would be learned by heart. */
 const MIN_REPEATS = 3
 const MAX_QUESTIONS = 3
@@ -55,10 +62,16 @@ export function askAboutRoles(choice: ColumnChoice, hasFixedGroups: boolean): Re
   const counters = columns.filter((column) => !used.includes(column) && mayBeAge(column))
   if (candidates.length + counters.length === 0) return []
   const measureEffect = createEffectMeter(label, target.classes !== undefined, used)
+  const isSplitByRow = !order.holdsOutGroups && !order.fields.time
   const doubts = candidates
-    .map((each) => ({ ...each, share: getStake(measureEffect(each.column), each.role) }))
+    .map((each): Doubt => {
+      const effect = measureEffect(each.column)
+      const share = getStake(effect, each, isSplitByRow)
+      const { size } = new Set(each.column.cells.flat()).difference(each.column.missing)
+      return { ...each, share, size, isOfAll: share === effect.alone }
+    })
     .filter(({ share }) => share >= MIN_SHARE)
-    .sort((one, other) => other.column.values.size - one.column.values.size || other.share - one.share)
+    .sort((one, other) => other.size - one.size || other.share - one.share)
   // What never changes within the groups of another column only describes them, as a store's size does.
   const settled = [...groups, ...columns.filter(isAnswered).filter(repeats)]
   const own = doubts.filter(({ column, role }, at) => {
@@ -101,7 +114,7 @@ function askAboutCounter({ name }: RowProfile, trend: number): Remark[] {
 const formatPercent = (share: number): string => `${Math.round(100 * share)} %`
 
 const repeats = (column: RowProfile): boolean =>
-  isListable(column) && sum(column.values.values()) >= MIN_REPEATS * column.values.size
+  column.size === undefined && sum(column.values.values()) >= MIN_REPEATS * column.values.size
 
 function isOpen(column: RowProfile, role: Role['choice'], hasFixedGroups: boolean): boolean {
   // The name only makes the reading safer: nobody is asked whether to list patients.
@@ -117,25 +130,38 @@ function countKnown({ cells, testCells = [] }: RowProfile): number {
 }
 
 /** Holding out whole subjects matters even if other inputs can tell them apart. */
-function getStake({ alone, added, unordered }: GroupEffect, role: Role['choice']): number {
+function getStake(
+  { alone, added, unordered, trend }: GroupEffect,
+  { column, role }: Pick<Doubt, 'column' | 'role'>,
+  isSplitByRow: boolean,
+): number {
   if (role === 'subject') return alone
-  if (role === 'left out') return added
-  return unordered >= MIN_UNORDERED * added ? unordered : 0
+  if (role === 'left out') return Math.max(added, isSplitByRow && comesInRuns(column) ? alone : 0)
+  return unordered >= MIN_UNORDERED * added && trend <= MAX_TREND * alone + NOISE ? unordered : 0
 }
 
-function toWarning({ column, role, share }: Doubt, mayGroup: boolean, isAsked: boolean): Remark {
-  const { name, values, isNumeric } = column
+function toWarning(
+  { column, role, share, size, isOfAll }: Doubt,
+  mayGroup: boolean,
+  isAsked: boolean,
+): Remark {
+  const { name, isNumeric } = column
   const word = formatCommand([name])
   const offered = [
-    [
-      'category',
-      `--category ${word} to list them in the manifests and predict for them again, as for stores`,
-    ],
+    ...(isListable(column)
+      ? [
+          [
+            'category',
+            `--category ${word} to list them in the manifests and predict for them again, as for stores`,
+          ] as const,
+        ]
+      : []),
     ...(mayGroup ? [['subject', `--group ${word} to predict for new ones, as for patients`] as const] : []),
     ...(isNumeric ? [['number', `--number ${word} if it is a quantity`] as const] : []),
   ] as const
-  const what = role === 'subject' ? "the label's variance" : 'the variance that the inputs leave'
-  const evidence = `the ${values.size} values of ${quote(name)} repeat, and their groups explain ${formatPercent(share)} of ${what}`
+  const what = isOfAll ? "the label's variance" : 'the variance that the inputs leave'
+
+  const evidence = `the ${size} values of ${quote(name)} repeat, and their groups explain ${formatPercent(share)} of ${what}`
   const taken = role === 'left out' ? 'left out' : `a ${role}`
   const answers = offered.map(([answer]) => answer)
   const text = `T${evidence.slice(1)}. Is it ${answers.map((answer) => MEANINGS[answer]).join(', or ')}? [${role}]`

@@ -13,7 +13,6 @@ import {
 import { describeBuiltIn } from '../model/describe-built-in.ts'
 import { extend, type Proposal } from '../proposal.ts'
 import { warnOfDisagreement, warnOfDistantTest } from './agreement.ts'
-import { isAnswered } from './answers.ts'
 import { proposeCalendar } from './calendar.ts'
 import { chooseColumns } from './choose-columns.ts'
 import type { ColumnChoice } from './choose-inputs.ts'
@@ -37,7 +36,7 @@ export function proposeForColumns(source: ProfiledSource, flags: TargetFlags, mo
   const { target, inputs, order } = choice
   const { label, compared, groups } = listUsed(source, choice)
   const { groupBy } = order.fields
-  const settled = new Set([label?.name, ...listNames(choice.all.filter(isAnswered))])
+  const settled = new Set([label?.name, ...listNames(inputs.flatMap(({ columns }) => columns))])
   const counts = countGroups(groups)
   const isSeries = target.task === 'forecast' || inputs.some(({ window }) => window)
   const proposal = {

@@ -6,7 +6,7 @@ import { isAnswered } from './answers.ts'
 import { hasCategories } from './inputs.ts'
 import { findClock, findSeries, getQuantile, type Order } from './order.ts'
 import { hasRows, type Profile, type RowProfile, toNumber } from './profile.ts'
-import { findSubjects, staysOnNodes } from './subjects.ts'
+import { hasNameForm, rateSubjects, staysOnNodes } from './subjects.ts'
 
 /** The first rows of each series show whether a column counts. */
 const MAX_ROWS = 2000
@@ -84,9 +84,12 @@ export function withMarkers(column: Profile): Profile {
 /** Finds the texts that a manifest would list, although they may name people. */
 function findPeople(open: readonly RowProfile[], all: readonly RowProfile[]): Set<RowProfile> {
   const listed = open.filter((column) => hasCategories(column) && !THING.test(toPlain(column.name)))
-  const subjects = new Set(listed.length > 0 ? findSubjects(all).map(({ column }) => column) : [])
+  const subjects = new Set(listed.length > 0 ? rateSubjects(all).map(({ column }) => column) : [])
   return new Set(
-    listed.filter((column) => isNamedPerson(column) || subjects.has(column) || staysOnNodes(column)),
+    listed.filter(
+      (column) =>
+        isNamedPerson(column) || hasNameForm(column) || subjects.has(column) || staysOnNodes(column),
+    ),
   )
 }
 

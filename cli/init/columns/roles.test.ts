@@ -47,6 +47,11 @@ function propose(
   }
 }
 
+function toModel(inputs: number): Signature {
+  const port = (name: string, length: number) => ({ name, shape: [length], isInteger: false })
+  return { inputs: [port('in', inputs)], outputs: [port('out', 1)], hasLoss: false }
+}
+
 describe('the data decides', () => {
   const tick = (row: number): number => Math.floor(row / 3)
   const TANKS: Columns = { at: (row) => second(tick(row)), tank: (row, node) => `T${3 * node + (row % 3)}` }
@@ -124,8 +129,7 @@ describe('the data decides', () => {
   ])(
     'fits a model file of %i inputs, whether it was built with markers and counters or without',
     (size, names) => {
-      const port = (name: string, length: number) => ({ name, shape: [length], isInteger: false })
-      const model = { inputs: [port('in', size)], outputs: [port('out', 1)], hasLoss: false }
+      const model = toModel(size)
       const columns = size === 4 ? { region, c: (row: number) => 2 * row } : { region }
       expect(propose(columns, {}, { model }).input?.columns?.map(({ name }) => name)).toEqual(names)
     },
@@ -140,11 +144,41 @@ describe('a possible person', () => {
 
   it.each<[string, string, Make, string]>([
     ['names that stay on their node', 'who', own, 'left out'],
+    [
+      'names by their form',
+      'who',
+      (row) => ['Ada Byron', 'Bo van Dam', 'Lu, Kai'][row % 3] ?? '',
+      'left out',
+    ],
+    [
+      'places that share their words',
+      'zone',
+      (row) => `${['North', 'South', 'East'][row % 3]} Coast`,
+      'category',
+    ],
     ['a few names under a personal title', 'user', (row) => (row % 2 ? 'Ada' : 'Bo'), 'left out'],
     ['yes and no under a personal title', 'student', (row) => (row % 2 ? 'Yes' : 'No'), 'category'],
     ['texts that the nodes share', 'color', (row) => own(row, row % 2), 'category'],
   ])('%s', (_title, name, make, role) => {
     expect(propose({ at: second, [name]: make }).roles[name]).toBe(role)
+  })
+
+  const panel: Columns = { who: (row) => `mr${'abcdefghijkl'.charAt(row / 40)}`, day: (row) => row % 40 }
+
+  it('is the subject if its rows come in blocks, also in a forecast and under a guarantee', () => {
+    const groups = [{}, { horizon: 1 }, { epsilon: 3 }].map((flags) => propose(panel, flags).dataset.groupBy)
+    expect(groups).toEqual([['who'], ['who'], ['who']])
+  })
+
+  it('stays an input of a model file that was built with it', () => {
+    const model = toModel(14)
+    expect(propose(panel, {}, { model }).roles['who']).toBe('category')
+  })
+
+  it('is listed with a warning if a model file needs it', () => {
+    const model = toModel(3)
+    const { warnings } = propose({ user: (row) => (row % 2 ? 'Ada' : 'Bo') }, {}, { model })
+    expect(warnings).toEqual([expect.stringContaining('"user" may name people')])
   })
 
   it("is listed on the user's word", () => {
@@ -181,10 +215,16 @@ describe('only the user knows', () => {
     ['an identifier that is left out', { at: second, store_id: code, y }, ['store_id']],
     ['no numbers without an effect', { store: code }, []],
     ['no curved quantity', { age: code, y: withEffect((value) => Math.sin(value / 4)) }, []],
+    ['no quantity with a trend', { disk: code, y: withEffect((value) => value / 15 + noise(3, value)) }, []],
     ['no threshold', { age: code, y: withEffect((value) => Number(value > 9)) }, []],
     ['no patient', { patient: code, y }, []],
   ])('asks about %s', (_title, columns, asked) => {
     expect(propose(columns).asked).toEqual(asked)
+  })
+
+  it('holds out subjects that take turns, if they have attributes', () => {
+    const { roles } = propose({ id: (row) => row % 40, age: (row) => Math.floor(50 * noise(4, row % 40)) })
+    expect(roles).toMatchObject({ id: 'subject', age: 'number' })
   })
 
   it('lets a test set of new subjects settle a guess', () => {

@@ -1,7 +1,7 @@
 // Finds the columns that number patients, users or engines, by their values as well as their names.
-import { isNamedLikeSubject, PERSON, THING, toPlain } from '#data-readers/cells/names.ts'
+import { isNamedLikeSubject, NUMBER, PERSON, THING, toPlain } from '#data-readers/cells/names.ts'
 import { sum, sumBy } from '#util/sum.ts'
-import { type RowProfile, toNumber } from './profile.ts'
+import { type Profile, type RowProfile, toNumber } from './profile.ts'
 
 export interface Subject {
   readonly column: RowProfile
@@ -21,6 +21,10 @@ interface Layout {
   readonly runs: number
 }
 
+/** These also name quantities, such as an engine's size, so they only suggest the safer answer. */
+const HINT = new RegExp(
+  `engine|vehicle|asset|battery|serial|trial|run|case|driver|player|client|pat|${NUMBER}$`,
+)
 /** Nodes may hold different periods or age groups, and their rows may be sorted by them. */
 export const QUANTITY = /time|date|year|^yr|month|mnth|week|day|doy|hour|cycle|age$|period|step|visit/
 /** With this many values on each node, a name is evidence enough. */
@@ -32,6 +36,10 @@ const MIN_VALUES_PER_MISSING = 50
 /** The mean number of rows that each value needs. */
 const MIN_REPEATS = { person: 1.1, other: 1.5 }
 const MAX_RUNS_PER_VALUE = 1.5
+const MIN_RUN_ROWS = 3
+const FULL_NAME = /^\p{Lu}[\p{L}'.-]*,?(?: [\p{L}'.-]+){0,2} \p{Lu}[\p{L}'.-]*$/u
+/** This share of the values must be names, and of their words be different. */
+const MIN_NAMES = 0.7
 export const MIN_UNSHARED = 0.9
 
 /** Whether the column's values may be names of something, and nearly every row has one. */
@@ -47,10 +55,14 @@ export function isDiscrete({ kind, isInteger, size }: RowProfile): boolean {
     : ['category', 'identifier', 'counter', 'text'].includes(kind)
 }
 
-/** Returns the likeliest column first. */
-export function findSubjects(columns: readonly RowProfile[]): Subject[] {
+/** Returns the likeliest column first, and also those that only describe a likelier one. */
+export function rateSubjects(columns: readonly RowProfile[]): Subject[] {
   const rated = columns.filter(mayIdentify).flatMap((column) => rate(column, columns) ?? [])
-  rated.sort((one, other) => other.score - one.score)
+  return rated.sort((one, other) => other.score - one.score)
+}
+
+export function findSubjects(columns: readonly RowProfile[]): Subject[] {
+  const rated = rateSubjects(columns)
   // What never changes for a subject describes it, as a patient's age does, unless it numbers a larger group.
   return rated.filter(
     ({ column, isNamed }, at) =>
@@ -72,19 +84,27 @@ function rate(column: RowProfile, columns: readonly RowProfile[]): (Subject & { 
   // Such a number is no input, although there are no rows to keep together.
   if (repeats < MIN_REPEATS[isPerson ? 'person' : 'other'])
     return isPerson ? { ...subject, fewest: 0, score: 0 } : undefined
-  const points = isNamed ? rateNamed(subject, layout) : rateUnnamed(subject, layout, columns)
+  const points = isNamed ? rateNamed(subject, layout, columns) : rateUnnamed(subject, layout, columns)
   return points === undefined ? undefined : { ...subject, score: points }
 }
 
-function rateNamed({ column, isPerson, fewest }: Subject, layout: Layout): number | undefined {
+function rateNamed(
+  { column, isPerson, fewest }: Subject,
+  layout: Layout,
+  columns: readonly RowProfile[],
+): number | undefined {
   const isWord = isPerson || THING.test(toPlain(column.name))
   const isApart = areApart(layout)
   const isRun = isContiguous(layout)
-  if (!isWord && !isApart && isCounter(column)) return undefined
+  if (!isWord && !isApart && countsWithinSubjects(column, columns)) return undefined
   const isNumbering = (isRun || isPerson) && fewest >= FEW_SUBJECTS && isNumbered(column)
   if (fewest < MANY_SUBJECTS && !isApart && !isNumbering) return undefined
   return 10 + sum([4 * Number(isPerson), 2 * Number(isWord), Number(isApart), Number(isRun)])
 }
+
+/** Subjects that take turns also count up, but unlike the number of a row they have attributes. */
+const countsWithinSubjects = (column: RowProfile, columns: readonly RowProfile[]): boolean =>
+  isCounter(column) && !isDescribed(column, columns)
 
 /** One sign alone also fits a sorted quantity, or a node that measures in another unit. */
 function rateUnnamed(
@@ -94,18 +114,47 @@ function rateUnnamed(
 ): number | undefined {
   const isApart = areApart(layout)
   const isRun = isContiguous(layout)
-  const isRising =
-    isRun && isNumbered(column) && layout.sizes.every((sizes) => isAscending([...sizes.keys()]))
-  if (fewest < FEW_SUBJECTS || layout.distinct < 2 * FEW_SUBJECTS || !(isApart || isRising)) return undefined
+  const isRising = isRun && ascends(column, layout)
+  const isOwn = isApart || isPanel(column, layout)
+  if (fewest < FEW_SUBJECTS || layout.distinct < 2 * FEW_SUBJECTS || !(isOwn || isRising)) return undefined
   const others = columns.filter((other) => other !== column && other.values.size > 1)
   const signs = [
     isApart,
     isRun,
-    isApart && layout.sizes.every((sizes) => new Set(sizes.values()).size === 1),
-    others.some((other) => isConstantWithin(other, column) && !isSortedLike(other)),
+    HINT.test(toPlain(column.name)),
+    isOwn && layout.sizes.every((sizes) => new Set(sizes.values()).size === 1),
+    isDescribed(column, columns),
     isRun && others.some((other) => other.isNumeric && isCounter(other, column)),
   ].filter(Boolean).length
   return signs >= (isNumbered(column) ? 2 : 3) ? signs + Number(isRising) + 2 * Number(isApart) : undefined
+}
+
+const ascends = (column: RowProfile, { sizes }: Layout): boolean =>
+  isNumbered(column) && sizes.every((own) => isAscending([...own.keys()]))
+
+/** Texts have no order that could rise, but many of them in blocks are a panel. */
+const isPanel = ({ isNumeric }: RowProfile, layout: Layout): boolean =>
+  !isNumeric && isContiguous(layout) && layout.sizes.every(({ size }) => size >= MANY_SUBJECTS)
+
+/** Whether another column is an attribute of the column's groups. */
+const isDescribed = (column: RowProfile, columns: readonly RowProfile[]): boolean =>
+  columns.some(
+    (other) =>
+      other !== column && other.values.size > 1 && isConstantWithin(other, column) && !isSortedLike(other),
+  )
+
+/** Whether the values are written like the names of people: a few capitalized words, which they seldom share. */
+export function hasNameForm({ name, values, isNumeric }: Profile): boolean {
+  if (isNumeric || values.size < FEW_SUBJECTS) return false
+  if (values.size >= MANY_SUBJECTS && toPlain(name).endsWith('name')) return true
+  const names = [...values.keys()].filter((text) => FULL_NAME.test(text))
+  const words = names.flatMap((text) => text.split(/[ ,]+/))
+  return names.length >= MIN_NAMES * values.size && new Set(words).size >= MIN_NAMES * words.length
+}
+
+/** Whether most rows have the value of the row before, as those of one subject do. */
+export function comesInRuns(column: RowProfile): boolean {
+  return sumBy(column.cells, ({ length }) => length) >= MIN_RUN_ROWS * describeLayout(column).runs
 }
 
 function describeLayout({ cells }: RowProfile): Layout {

@@ -41,6 +41,7 @@ it.each<[string, Columns, TargetFlags, string]>([
 it.each<[string, Columns, TargetFlags]>([
   ['small patients', { patient: first(19) }, {}],
   ['no subjects', {}, {}],
+  ['a code that is an input', { k: (row) => 100_000 + 7919 * (row % 30) }, {}],
   ['--group none', { patient: every(30) }, { group: 'none' }],
   ['rows without a patient', { k: (row) => (row < 30 ? '' : every(2)(row)) }, { group: 'k' }],
 ])('does not warn of leaves with %s', (...[, columns, flags]) => {

@@ -7,6 +7,7 @@ import { sumBy } from '#util/sum.ts'
 import { type RowProfile, toNumber } from '../columns/profile.ts'
 import {
   findSubjects,
+  hasNameForm,
   isCounter,
   isDiscrete,
   MANY_SUBJECTS,
@@ -53,7 +54,10 @@ const COMPACT_DATE = /^(?:19|20)\d\d(?:0[1-9]|1[0-2])[0-3]\d$/
 
 /** @param isOneTable whether all rows come from one table, so that shared values say nothing about a column */
 export function findIdentifiers(columns: readonly RowProfile[], isOneTable: boolean): Identifier[] {
-  const subjects = new Set(findSubjects(columns).map(({ column }) => column))
+  const subjects = new Set([
+    ...findSubjects(columns).map(({ column }) => column),
+    ...columns.filter(hasNameForm),
+  ])
   const varying = columns.filter(({ values }) => values.size > 1)
   const compared = Array.from(
     spreadIndices(varying.length, MAX_COMPARED.columns),

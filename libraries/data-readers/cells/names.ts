@@ -2,7 +2,7 @@
 
 const ID_NAME = /(?:^|[\W_])(?:id|uuid|guid)$|^id[\W_]|^(?:index|row[\W_]?(?:number|names?)?|unnamed: \d+)$/i
 const CAMEL_ID_NAME = /[a-z]I[Dd]$/
-const NUMBER = String.raw`(?:id|no|nr|nbr|num|number|code|key|name)`
+export const NUMBER = String.raw`(?:id|no|nr|nbr|num|number|code|key|name)`
 const toPattern = (words: string): RegExp => new RegExp(`^(?:${words})${NUMBER}?$`)
 export const PERSON = toPattern(
   'patient|subject|subj|participant|proband|person|user|customer|student|speaker|animal|mrn',
