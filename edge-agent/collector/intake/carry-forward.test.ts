@@ -92,7 +92,7 @@ it.each([
   const messages: Sent[] = [
     [`spBv1.0/plant/${first}`, metric('a')],
     [`spBv1.0/plant/${death}`, rawSparkplugPayload([])],
-    [`spBv1.0/plant/${first}`, metric('b')],
+    [`spBv1.0/plant/${first.replace('BIRTH', 'DATA')}`, metric('b')],
   ]
   expect(collectRows('spBv1.0/plant/#', messages, { device: 'sparkplugId' }).at(-1)).toEqual([want, 20])
 })

@@ -177,7 +177,13 @@ export class Intake {
     const { refused } = totals
     this.#lastSkip = ''
     const withdrawals: Withdrawal[] = []
-    const readings = this.#reader.readAll(message, (withdrawal) => withdrawals.push(withdrawal))
+    const deaths: Withdrawal[] = []
+    const readings = this.#reader.readAll(message, (withdrawal) =>
+      (withdrawal.timeMs === Infinity ? deaths : withdrawals).push(withdrawal),
+    )
+    // What a message ends for good must not reach that message's own rows, even if the device's clock is slow.
+    const endMs = Math.min(message.arrivedMs, readings[0]?.timeMs ?? Infinity)
+    for (const death of deaths) this.#rowBuilder.withdraw(death, endMs)
     if (readings.length === 0 && totals.refused === refused && this.#lastSkip !== '') {
       totals.refused += 1
       this.#lastRejection = this.#lastSkip

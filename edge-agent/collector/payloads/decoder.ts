@@ -6,6 +6,8 @@ export interface Message {
   readonly payload: Uint8Array
   /** Unix milliseconds on the node's clock. */
   readonly arrivedMs: number
+  /** Differs after each reconnect, before which messages may have been lost. */
+  readonly connection?: symbol | undefined
   /** Publishes on the connection that received the message. */
   readonly reply?: (topic: string, payload: Uint8Array) => void
   /** Gets each valid value with the entry that it came from, so that `init` can see what meets in a column. */
@@ -31,7 +33,7 @@ export interface Entry {
   readonly timeMs?: number | undefined
   /** See Reading.isRelative. */
   readonly isRelative?: boolean | undefined
-  /** A Sparkplug death message: it invalidates the fields in `content` and is not a reading. */
+  /** A Sparkplug death, or what has its effect: it invalidates the fields in `content` and is not a reading. */
   readonly isDeath?: boolean
   /** Identifies a field's sender, if the format has one. A device's property should always have the same origin. */
   readonly getOrigin?: (field: string) => Origin | undefined

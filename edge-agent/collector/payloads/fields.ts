@@ -6,6 +6,9 @@ const NUMBER = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/
 /** LIST[KEY=VALUE].REST, where LIST and REST may be absent. */
 const SELECTOR = /^([^[]*)\[([^=\]]+)=([^\]]*)\](?:\.(.+))?$/
 
+/** A decoder puts this in place of a value that its sender marks as bad. */
+export const MARKED_BAD = Symbol('bad')
+
 /** Thrown when a message, or part of a message, yields no reading or no value. */
 export class PayloadError extends Error {
   override readonly name = 'PayloadError'
@@ -67,7 +70,8 @@ export function toPropertyValue(property: Property, raw: unknown): number | unde
   if (raw === undefined || raw === null) return undefined
   const number = typeof raw === 'string' ? parseText(property, raw.trim()) : raw
   const isNumeric = ['number', 'bigint', 'boolean'].includes(typeof number) && Number.isFinite(Number(number))
-  if (!isNumeric) throw new PayloadError(`field ${property.field ?? property.name} is not a number`)
+  const problem = raw === MARKED_BAD ? 'is marked as bad or stale by its sender' : 'is not a number'
+  if (!isNumeric) throw new PayloadError(`field ${property.field ?? property.name} ${problem}`)
   if (isOutOfRange(Number(number), property)) throw new PayloadError(`${property.name} is outside validRange`)
   return scaleValue(property, Number(number))
 }

@@ -84,6 +84,12 @@ describe('values', () => {
     expect(online.reasons).toEqual(reasons)
   })
 
+  it.each([0, 500])('says that the sender marks a value of quality %i as bad', (value) => {
+    const { send, details } = onlineHost()
+    send(topic('DDATA'), encode([{ ...SPEED, properties: { Quality: { type: 'Int32', value } } }]))
+    expect(details.at(-1)).toBe('field speed is marked as bad or stale by its sender')
+  })
+
   it('reads members of template instances, but not of definitions', () => {
     const { values } = host()
     const oil = (isDefinition: boolean): UMetric => ({
@@ -160,6 +166,7 @@ describe('sessions', () => {
   it('requests a rebirth for an integer that the birth did not declare', () => {
     const { values, reasons, requests } = host()
     values(topic('DBIRTH'), encode([TEMPERATURE]))
+    reasons.length = 0
     expect(values(topic('DDATA'), raw([{ name: 'speed', intValue: 2 ** 32 - 87 }]))).toEqual([])
     expect([reasons, requests.length]).toEqual([['unknownAlias'], 1])
   })
@@ -191,7 +198,7 @@ describe('sessions', () => {
     for (let seq = 2; seq < 300; seq++) {
       if (seq !== 280) expect(send(topic('DDATA'), encode([SPEED], { seq: seq % 256 }))).toHaveLength(1)
     }
-    expect(reasons).toEqual(want)
+    expect(reasons.filter((reason) => reason !== 'unrelatedMessage')).toEqual(want)
     expect(requests).toHaveLength(want.length)
   })
 

@@ -1,7 +1,7 @@
 // Decodes Sparkplug B. Birth messages declare the aliases and datatypes that later data messages rely on. Data whose
-// birth is missing is counted as skipped and triggers a rebirth request.
+// birth is missing is counted as skipped and triggers a rebirth request. Lost messages end a session as a death does.
 import { LruMap } from '#util/lru-map.ts'
-import { PayloadError } from './fields.ts'
+import { MARKED_BAD, PayloadError } from './fields.ts'
 import type { DecoderContext, Entry, Message } from './decoder.ts'
 import { type NamedValue, groupByTime, getSelectedNames } from './named-values.ts'
 import { type Metric, type Payload, decodePayload, encodeRebirthRequest } from './sparkplug-protobuf.ts'
@@ -32,8 +32,11 @@ interface Address {
 interface Session {
   readonly bdSeq: Metric['value']
   seq: number | undefined
-  /** The selected metrics that the edge node or its devices have declared in a birth message. */
-  readonly declared: Set<string>
+  /** False if the NBIRTH was missed, or may have been. */
+  readonly isBorn: boolean
+  connection: Message['connection']
+  /** The selected metrics that the edge node or its devices have sent. */
+  readonly sent: Set<string>
 }
 
 /** Stores only the metrics that the sensor selects, so that a device cannot exhaust memory. */
@@ -54,6 +57,9 @@ export class SparkplugDecoder {
   readonly #selected: ReadonlySet<string>
   /** The names of the selected metrics, and of the templates that may contain those metrics. */
   readonly #prefixes: ReadonlySet<string>
+  readonly #seesWholeNodes: boolean
+  /** Otherwise a birth may never come, and waiting for one after each loss would stop the collection for good. */
+  readonly #canRecover: boolean
   readonly #sessions = new LruMap<Session>()
   readonly #births = new LruMap<Birth>()
   /** The devices that may have values, by their key. */
@@ -63,6 +69,8 @@ export class SparkplugDecoder {
   constructor(context: DecoderContext) {
     this.#context = context
     this.#selected = getSelectedNames(context.sensor)
+    this.#seesWholeNodes = WHOLE_NODE.test(context.sensor.mqtt?.topic ?? '')
+    this.#canRecover = this.#seesWholeNodes && context.sensor.requestRebirth !== false
     const listPrefixes = (name: string) =>
       name.split('/').map((_, last, parts) => parts.slice(0, last + 1).join('/'))
     this.#prefixes = new Set([...this.#selected].flatMap(listPrefixes))
@@ -71,35 +79,59 @@ export class SparkplugDecoder {
   decode(message: Message): Entry[] {
     const address = parseSparkplugTopic(message.topic)
     const payload = decodePayload(message.payload)
-    if (address.kind === 'DEATH' && address.device === undefined) return this.#endSession(address, payload)
+    const known = this.#sessions.get(address.nodeKey)
+    if (address.kind === 'DEATH' && address.device === undefined) {
+      // The broker may deliver an old connection's will message after the new connection's birth.
+      const isOld = known?.bdSeq !== undefined && known.bdSeq !== getBdSeq(payload)
+      return isOld ? [] : this.#endSession(address, known)
+    }
+    const isLost = known && !isNodeBirth(address) && this.#countLoss(known, payload, message)
+    const ended = isLost && this.#canRecover ? this.#endSession(address, known) : []
     const session = this.#advanceSession(address, payload, message)
-    if (address.kind === 'DEATH') {
-      const names = this.#births.get(address.key)?.datatypes.keys()
-      this.#births.delete(address.key)
-      return this.#toDeathEntries([address], names)
-    }
-    if (address.device !== undefined) this.#devices.set(address.key, address)
-    if (address.kind === 'BIRTH') this.#births.set(address.key, this.#readBirth(payload, session))
-    const birth = this.#births.get(address.key)
-    const values = this.#readValues(payload, address, birth?.session === session ? birth : undefined)
-    if (!values) {
-      this.#requestRebirth(address, message)
-      throw new PayloadError(
-        'Sparkplug data arrived without its birth message: the topic must match births too, and the edge node must resend them',
-        'unknownAlias',
-      )
-    }
-    return groupByTime(values, ID_FIELD)
+    if (address.kind !== 'DATA') ended.push(...this.#replaceBirth(address, payload, session, known))
+    return address.kind === 'DEATH' ? ended : this.#readEntries(address, payload, session, { message, ended })
   }
 
-  #endSession(address: Address, payload: Payload): Entry[] {
-    const session = this.#sessions.get(address.nodeKey)
-    // The broker may deliver an old connection's will message after the new connection's birth.
-    if (session?.bdSeq !== undefined && session.bdSeq !== getBdSeq(payload)) return []
+  /** Takes a birth or a device's death, and ends the sender's values that it does not declare. */
+  #replaceBirth(address: Address, payload: Payload, session: Session, previous?: Session): Entry[] {
+    const declared = this.#births.get(address.key)?.datatypes.keys()
+    const birth = address.kind === 'BIRTH' ? this.#readBirth(payload, session) : undefined
+    if (birth) this.#births.set(address.key, birth)
+    else this.#births.delete(address.key)
+    // After an NBIRTH, the devices must declare their metrics again too.
+    const held = isNodeBirth(address) && this.#seesWholeNodes ? previous?.sent : declared
+    return this.#toDeathEntries([address], held, birth)
+  }
+
+  #readEntries(
+    address: Address,
+    payload: Payload,
+    session: Session,
+    { message, ended }: { message: Message; ended: Entry[] },
+  ): Entry[] {
+    if (address.device !== undefined) this.#devices.set(address.key, address)
+    const values = this.#readValues(payload, address, session)
+    if (values) {
+      for (const { name } of values) session.sent.add(name)
+      return [...ended, ...groupByTime(values, ID_FIELD)]
+    }
+    this.#requestRebirth(address, message)
+    const remedy =
+      this.#context.sensor.requestRebirth === false
+        ? 'rebirth requests are turned off'
+        : `${this.#seesWholeNodes ? '' : 'the topic must match births too, and '}the edge node must answer rebirth requests`
+    const detail = `Sparkplug data arrived without its birth message: ${remedy}`
+    if (ended.length === 0) throw new PayloadError(detail, 'unknownAlias')
+    this.#context.skip('unknownAlias', detail)
+    return ended
+  }
+
+  #endSession(address: Address, session: Session | undefined): Entry[] {
     this.#sessions.delete(address.nodeKey)
     const devices = [...this.#devices.values()].filter(({ nodeKey }) => nodeKey === address.nodeKey)
     for (const { key } of devices) this.#devices.delete(key)
-    return this.#toDeathEntries([address, ...(this.#hasOwnRows ? devices : [])], session?.declared)
+    const node = { ...address, key: address.nodeKey }
+    return this.#toDeathEntries([node, ...(this.#hasOwnRows ? devices : [])], session?.sent)
   }
 
   /** Otherwise several senders may share a row, and a death must end only the metrics that its sender has declared. */
@@ -108,10 +140,12 @@ export class SparkplugDecoder {
   }
 
   /** The specification requires a host to mark the metrics as stale. An edge node's death includes its devices. */
-  #toDeathEntries(dead: readonly Address[], declared: Iterable<string> = []): Entry[] {
-    const fields = Object.fromEntries(
-      [...(this.#hasOwnRows ? this.#selected : declared)].map((name) => [name, null]),
+  #toDeathEntries(dead: readonly Address[], declared: Iterable<string> = [], except?: Birth): Entry[] {
+    const names = [...(this.#hasOwnRows ? this.#selected : declared)].filter(
+      (name) => !except?.datatypes.has(name),
     )
+    if (names.length === 0) return []
+    const fields = Object.fromEntries(names.map((name) => [name, null]))
     return dead.map((address) => ({
       content: { ...fields, [ID_FIELD]: toSparkplugId(address) },
       isDeath: true,
@@ -119,26 +153,28 @@ export class SparkplugDecoder {
   }
 
   #advanceSession(address: Address, payload: Payload, message: Message): Session {
-    const isNodeBirth = address.kind === 'BIRTH' && address.device === undefined
-    const known = isNodeBirth ? undefined : this.#sessions.get(address.nodeKey)
-    const bdSeq = isNodeBirth ? getBdSeq(payload) : undefined
-    const session = known ?? { bdSeq, seq: undefined, declared: new Set<string>() }
-    if (this.#isGap(session.seq, payload.seq)) {
+    const isBorn = isNodeBirth(address)
+    const known = isBorn ? undefined : this.#sessions.get(address.nodeKey)
+    const bdSeq = isBorn ? getBdSeq(payload) : undefined
+    const session = known ?? { bdSeq, isBorn, seq: undefined, connection: undefined, sent: new Set<string>() }
+    session.seq = payload.seq
+    session.connection = message.connection
+    this.#sessions.set(address.nodeKey, session)
+    // Even metrics with names need the birth, because values are sent only when they change.
+    if (!session.isBorn && this.#canRecover) this.#requestRebirth(address, message)
+    return session
+  }
+
+  /** Returns whether messages may be lost. A missed birth restarts the sequence, which may then fit by chance. */
+  #countLoss({ seq: previous, connection }: Session, { seq }: Payload, message: Message): boolean {
+    if (!this.#seesWholeNodes) return false
+    const isGap = previous !== undefined && seq !== undefined && seq !== (previous + 1) % 256
+    if (isGap)
       this.#context.skip(
         'sequenceGap',
         'Sparkplug messages were lost or reordered before they reached the collector',
       )
-      // Request a rebirth: values are sent only when they change, and a birth message may have been lost.
-      this.#requestRebirth(address, message)
-    }
-    session.seq = payload.seq
-    this.#sessions.set(address.nodeKey, session)
-    return session
-  }
-
-  #isGap(previous: number | undefined, seq: number | undefined): boolean {
-    if (previous === undefined || seq === undefined) return false
-    return seq !== (previous + 1) % 256 && WHOLE_NODE.test(this.#context.sensor.mqtt?.topic ?? '')
+    return isGap || connection !== message.connection
   }
 
   #readBirth({ metrics }: Payload, session: Session): Birth {
@@ -147,7 +183,6 @@ export class SparkplugDecoder {
       if (alias !== undefined && this.#prefixes.has(name)) aliases.set(name, alias)
     }
     const leaves = metrics.flatMap((metric) => this.#select(metric, metric.name))
-    for (const { name } of leaves) session.declared.add(name)
     return {
       session,
       names: new Map([...aliases].map(([name, alias]) => [alias, name])),
@@ -166,16 +201,23 @@ export class SparkplugDecoder {
   }
 
   /** Returns undefined if the values cannot be interpreted without a birth message. */
-  #readValues(payload: Payload, address: Address, birth: Birth | undefined): NamedValue[] | undefined {
+  #readValues(payload: Payload, address: Address, session: Session): NamedValue[] | undefined {
+    const latest = this.#births.get(address.key)
+    const birth = latest?.session === session ? latest : undefined
+    // An edge node may renumber its aliases whenever it connects, but a name rarely changes its datatype.
+    const datatypes = (session.isBorn ? birth : latest)?.datatypes
     // Some encoders send an empty name along with an alias.
     const resolveName = ({ name = '', alias }: Metric) => (name === '' ? birth?.names.get(alias) : name)
     const metrics = payload.metrics.flatMap((metric) => this.#select(metric, resolveName(metric)))
     const lacksType = ({ name, value, datatype }: NamedMetric) =>
-      typeof value === 'bigint' && datatype === undefined && !birth?.datatypes.has(name)
+      typeof value === 'bigint' && datatype === undefined && !datatypes?.has(name)
     if (metrics.some(lacksType) || (!birth && payload.metrics.some(({ name }) => !name))) return undefined
     return metrics.map((metric) => ({
       name: metric.name,
-      value: getMetricValue(metric, birth?.datatypes.get(metric.name) ?? metric.datatype),
+      value: getMetricValue(
+        metric,
+        birth?.datatypes.get(metric.name) ?? metric.datatype ?? datatypes?.get(metric.name),
+      ),
       timeMs: getMetricTime(metric, payload, address),
       origin: { id: address.key, conflict: CONFLICT },
       group: toSparkplugId(address),
@@ -208,6 +250,10 @@ export function parseSparkplugTopic(topic: string): Address {
   return { kind, group, node, device, nodeKey, key: device === undefined ? nodeKey : `${nodeKey}/${device}` }
 }
 
+function isNodeBirth({ kind, device }: Address): boolean {
+  return kind === 'BIRTH' && device === undefined
+}
+
 function toSparkplugId({ key }: Address): string {
   return key.replaceAll('/', ':')
 }
@@ -221,8 +267,9 @@ function getMetricValue(
   datatype = 0,
 ): unknown {
   if (isNull) return null
+  if (hasBadQuality) return MARKED_BAD
   // A historical value without a timestamp would be mistaken for a current one.
-  if (hasBadQuality || (isHistorical && !timeMs)) return NaN
+  if (isHistorical && !timeMs) return NaN
   const bits = SIGNED_BITS[datatype]
   return typeof value === 'bigint' && bits !== undefined ? BigInt.asIntN(bits, value) : (value ?? NaN)
 }

@@ -38,6 +38,7 @@ const DEFER_ACK = new Error('acknowledged later')
 export class MqttInbox {
   readonly #client: MqttClient
   readonly #subscription: Subscription
+  readonly #connection = Symbol('connection')
   /** Packet identifiers for which no commit has been requested yet. */
   #batch: number[] = []
   #timer: NodeJS.Timeout | undefined
@@ -133,6 +134,7 @@ export class MqttInbox {
         arrivedMs: now(),
         isRetained: retain,
         queuedSinceMs: this.#queuedSinceMs,
+        connection: this.#connection,
         reply: this.#reply,
         payload: typeof payload === 'string' ? Buffer.from(payload) : payload,
       })
