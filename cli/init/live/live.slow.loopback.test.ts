@@ -158,7 +158,9 @@ it('asks a running Sparkplug plant for its birth once, and only with --rebirth',
   const flags = { data: [`mqtt://127.0.0.1:${broker.port}/spBv1.0/plant/#`], label: 'Worn' }
   await expect(listen({ ...flags, listen: 1 })).rejects.toThrow('add --rebirth')
   expect(requests).toEqual([])
-  expect(await listen({ ...flags, rebirth: true })).toContain('has published a rebirth request')
+  const output = await listen({ ...flags, rebirth: true })
+  expect(output).toContain('has published a rebirth request')
+  expect(output).toMatch(/except a rebirth request.*\n.*--connect sensors --rebirth/)
   expect(requests).toEqual(['spBv1.0/plant/NCMD/gw'])
 })
 

@@ -8,7 +8,7 @@ import { DEFAULT_LISTEN_SECONDS } from '../flags.ts'
 import type { Prepare } from '../prepared.ts'
 import type { Request } from '../settings.ts'
 import type { Entry } from '../write-folder.ts'
-import { type Endpoint, parseEndpoint } from './address.ts'
+import { type Endpoint, matchesBirths, parseEndpoint } from './address.ts'
 import type { InitContext, Listening } from './progress.ts'
 import { type Live, profileRows, proposeForSensor, SAMPLES, withHints } from './propose.ts'
 import { formatSensor, type ProposedSensor } from './sensor.ts'
@@ -89,7 +89,10 @@ function listEntries(name: string, { source: { nodes }, log, endpoint }: Live): 
   ]
 }
 
-function listSteps(folder: string, name: string, { secret }: Endpoint): string[] {
+function listSteps(folder: string, name: string, { secret, topic = '' }: Endpoint): string[] {
+  const rebirth = topic.includes('spBv1.0/') && matchesBirths(topic) ? ['--rebirth'] : []
+  const except =
+    rebirth.length > 0 ? ', except a rebirth request to each Sparkplug edge node whose birth is missing' : ''
   const create = [
     'kubectl',
     'create',
@@ -102,7 +105,7 @@ function listSteps(folder: string, name: string, { secret }: Endpoint): string[]
     ...(secret.size > 0
       ? [`On a cluster, the collectors need the credentials: ${formatCommand(create)}`]
       : []),
-    `Next, collect ${SAMPLES} samples, train and serve the model. This sends no commands to your machines:`,
-    `  ${formatCommand(['tributary', 'run', folder, '--connect', 'sensors', '--keep-readings', '--min-samples', String(SAMPLES), '--serve'])}`,
+    `Next, collect ${SAMPLES} samples, train and serve the model. This sends no commands to your machines${except}:`,
+    `  ${formatCommand(['tributary', 'run', folder, '--connect', 'sensors', ...rebirth, '--keep-readings', '--min-samples', String(SAMPLES), '--serve'])}`,
   ]
 }

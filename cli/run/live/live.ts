@@ -18,7 +18,7 @@ import type { LiveSetup, LocalCampaign, LocalRuntime } from '../local-campaign.t
 import { createLogDir } from '../trainers.ts'
 import { listGates, waitForReadings, type Gate } from './campaign-gate.ts'
 import { DEFAULT_MIN_SAMPLES, type LiveFlags } from './options.ts'
-import type { LivePlan } from './plan.ts'
+import { type LivePlan, suggestRebirth } from './plan.ts'
 import { keepProfileCounts, showProfileProblems } from './profile-problems.ts'
 import { copyLinkedReadings } from './seed-readings.ts'
 import { keepReadings } from './keep-readings.ts'
@@ -86,6 +86,7 @@ export async function openLive(folder: CampaignFolder, plan: LivePlan, options: 
     setup: {
       collectors: {
         connect: plan.connect,
+        rebirth: plan.rebirth,
         broker: broker.url,
         secretsDir: resolve(folder.path, SECRETS_DIR),
       },
@@ -122,7 +123,7 @@ function attach(campaign: LocalCampaign, gates: readonly Gate[], outer: Context)
   const tasks = [runPrograms(campaign, context), ...gates.map(release)].map((task) =>
     task.catch((error: unknown) => print(sanitize(`error: ${getErrorMessage(error)}`))),
   )
-  const unsubscribe = showProfileProblems(campaign.caches.profiles, print)
+  const unsubscribe = showProfileProblems(campaign.caches.profiles, print, suggestRebirth(context.plan))
   const printCounts = keepProfileCounts(campaign.caches.profiles, print)
   return {
     [Symbol.asyncDispose]: async () => {

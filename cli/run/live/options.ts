@@ -5,6 +5,7 @@ import { parsePort } from '../../dashboard/options.ts'
 export interface LiveFlags {
   readonly collect?: boolean
   readonly connect?: 'sensors' | 'all'
+  readonly rebirth?: boolean
   readonly brokerPort?: number
   readonly minSamples?: number
   readonly keepReadings?: boolean
@@ -26,6 +27,10 @@ export function addLiveOptions(command: Command): Command {
         '--connect <what>',
         "connect to the real addresses in the manifests: only the sensors', or all, which drives real actuators",
       ).choices(['sensors', 'all']),
+    )
+    .option(
+      '--rebirth',
+      'with --connect sensors: publish a rebirth request to each Sparkplug edge node whose birth is missing',
     )
     .addOption(
       collecting(

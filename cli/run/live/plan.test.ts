@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { LiveFlags } from './options.ts'
-import { describeConnections, planLive, validateLive } from './plan.ts'
+import { describeConnections, planLive, suggestRebirth, validateLive } from './plan.ts'
 
 const mqtt = { address: 'mqtts://broker.example', topic: 't' }
 const opcua = { address: 'opc.tcp://plc.example' }
@@ -72,4 +72,25 @@ it.each([
 
 it('runs no program without consent', () => {
   expect(planLive(buildFolder({}), PROGRAMS, { collect: true, connect: 'all' })?.programs).toEqual([])
+})
+
+const sparkplug = { name: 's', mqtt: { ...mqtt, topic: 'spBv1.0/plant/#' } }
+
+it.each<[object, LiveFlags, boolean]>([
+  [sparkplug, { collect: true, connect: 'sensors' }, true],
+  [{ mqtt, format: 'SparkplugB' }, { collect: true, connect: 'sensors' }, true],
+  [sparkplug, { collect: true, connect: 'all' }, true],
+  [sparkplug, { collect: true }, false],
+  [sparkplug, {}, false],
+  [{ ...sparkplug, requestRebirth: false }, { collect: true, connect: 'sensors' }, false],
+  [{ mqtt }, { collect: true, connect: 'sensors' }, false],
+])('accepts and suggests --rebirth only where it applies (%j, %j)', (sensor, flags, applies) => {
+  const folder = buildFolder({ sensors: [sensor] })
+  const errors = validateLive(folder, [], { ...flags, rebirth: true })
+  expect(errors).toEqual(applies ? [] : [expect.stringContaining('--rebirth needs')])
+  const suggestions = [false, true].map((rebirth) => {
+    const plan = planLive(folder, [], { ...flags, rebirth })
+    return plan !== undefined && suggestRebirth(plan) !== undefined
+  })
+  expect(suggestions).toEqual([applies && flags.connect === 'sensors', false])
 })

@@ -1,7 +1,13 @@
 // Decides from the flags which collectors and programs a run starts, and describes what it leaves out. Pure.
 import { join } from 'node:path'
 import { sanitize } from '#insights/sanitize.ts'
-import { canActuate, canCollect, listLiveSensors, type Connect } from '#local/collectors/connections.ts'
+import {
+  canActuate,
+  canCollect,
+  listLiveSensors,
+  wantsBirths,
+  type Connect,
+} from '#local/collectors/connections.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { RUN_FILE } from '#local/folder/manifests.ts'
 import type { Program } from '#local/folder/programs.ts'
@@ -22,6 +28,7 @@ export interface PlannedCollector {
 
 export interface LivePlan {
   readonly connect: Connect
+  readonly rebirth: boolean
   readonly collectors: readonly PlannedCollector[]
   readonly programs: readonly Program[]
 }
@@ -41,11 +48,23 @@ export function planLive(
       .filter(({ metadata }) => matchesSelector(profile.spec.nodeSelector, metadata.labels ?? {}))
       .flatMap(({ metadata }) => (sensors.length > 0 ? [{ node: metadata.name, profile, sensors }] : []))
   })
-  return { connect, collectors, programs: flags.allowPrograms ? programs : [] }
+  return {
+    connect,
+    rebirth: flags.rebirth === true,
+    collectors,
+    programs: flags.allowPrograms ? programs : [],
+  }
 }
 
 export function validateLive(folder: Folder, programs: readonly Program[], flags: LiveFlags): string[] {
   const file = join(folder.path, RUN_FILE)
+  if (
+    flags.rebirth &&
+    !(flags.connect && folder.profiles.some(({ spec }) => spec.sensors?.some(wantsBirths)))
+  )
+    return [
+      '--rebirth needs --connect sensors, and a Sparkplug sensor without requestRebirth: false; add what is missing, or remove the flag',
+    ]
   if (flags.allowPrograms)
     return programs.length > 0
       ? []
@@ -73,7 +92,7 @@ function explainNoCollectors({ path, profiles }: Folder, connect: Connect): stri
 export function describeConnections(folder: Folder, plan: LivePlan | undefined): string[] {
   return folder.profiles.flatMap((profile) =>
     [
-      ...(plan ? describeProfile(profile, plan.connect) : describeSkipped(profile)),
+      ...(plan ? describeProfile(profile, plan) : describeSkipped(profile)),
       ...(profile.spec.microcontrollers ? ['no model is offered to microcontrollers in a local run'] : []),
     ].map((line) => sanitize(`note: DeviceProfile "${profile.metadata.name}": ${line}`)),
   )
@@ -87,7 +106,14 @@ function describeSkipped({ spec }: Profile): string[] {
   ]
 }
 
-function describeProfile({ spec }: Profile, connect: Connect): string[] {
+/** Returns the warning for a run that has missed Sparkplug births, if --rebirth would help it. */
+export function suggestRebirth({ connect, rebirth, collectors }: LivePlan): string | undefined {
+  return connect === 'sensors' && !rebirth && collectors.some(({ sensors }) => sensors.some(wantsBirths))
+    ? 'Sparkplug births or values are missing; add --rebirth, which publishes a rebirth request to their edge nodes'
+    : undefined
+}
+
+function describeProfile({ spec }: Profile, { connect, rebirth }: LivePlan): string[] {
   const sensors = (spec.sensors ?? []).flatMap((sensor) => {
     const { name, mqtt } = sensor
     if (!canCollect(sensor, connect))
@@ -98,6 +124,11 @@ function describeProfile({ spec }: Profile, connect: Connect): string[] {
     return [
       ...(connect === 'none' ? [] : [`sensor ${name} connects to ${address || 'its camera'}`]),
       ...(mqtt?.topic.startsWith('$share/') ? [`sensor ${name} subscribes without $share`] : []),
+      ...(connect === 'sensors' && wantsBirths(sensor)
+        ? [
+            `sensor ${name} ${rebirth ? 'requests' : 'needs --rebirth to request'} the Sparkplug births that it misses`,
+          ]
+        : []),
     ]
   })
   const actuators = (spec.actuators ?? []).flatMap((actuator) => {

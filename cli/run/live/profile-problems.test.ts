@@ -44,3 +44,16 @@ it('prints the last counts at the end, although disconnected collectors have tak
     expect.stringContaining('"p" last reported skipped: repeatedFrame 79, notJpeg 2; ignored: backlog 18'),
   ])
 })
+
+it('warns once when Sparkplug births are missing', () => {
+  const lines: string[] = []
+  const subscribe = (notify: (event: object) => void) => {
+    for (const skipped of [{ late: 1 }, { unknownAlias: 1 }, { unknownAlias: 2 }]) {
+      lines.push('report')
+      notify({ object: { metadata: { name: 'p' }, status: { skipped } } })
+    }
+    return () => undefined
+  }
+  showProfileProblems({ subscribe } as never, (line) => lines.push(line), 'add --rebirth')()
+  expect(lines).toEqual(['report', 'report', 'warning: add --rebirth', 'report'])
+})

@@ -11,8 +11,13 @@ const EXPECTED = new Set(['NoReadings', 'NoPredictions'])
 const TRANSIENT = new Set(['NodesSilent', 'AgentUnreachable'])
 const TRANSIENT_MS = 30_000
 
-/** Returns a function that unsubscribes. */
-export function showProfileProblems(profiles: Caches['profiles'], print: (line: string) => void): () => void {
+/** Returns a function that unsubscribes. `birthWarning` is printed once if Sparkplug messages were missed. */
+export function showProfileProblems(
+  profiles: Caches['profiles'],
+  print: (line: string) => void,
+  birthWarning?: string,
+): () => void {
+  let warning = birthWarning
   // Messages contain counts, so only a new reason is printed.
   const shown = new Map<string, string>()
   const pending = new Map<string, { reason: string; line: string; timer: NodeJS.Timeout }>()
@@ -28,6 +33,10 @@ export function showProfileProblems(profiles: Caches['profiles'], print: (line: 
     pending.set(key, { reason, line, timer })
   }
   const unsubscribe = profiles.subscribe(({ object: { metadata, status } }) => {
+    if (warning && ['unknownAlias', 'sequenceGap'].some((reason) => status?.skipped?.[reason])) {
+      print(`warning: ${warning}`)
+      warning = undefined
+    }
     for (const { type, status: holds, reason, message } of status?.conditions ?? []) {
       const key = `${toKey(metadata)} ${type}`
       const subject = `DeviceProfile "${metadata.name}": ${type}`

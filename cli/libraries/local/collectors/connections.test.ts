@@ -42,6 +42,16 @@ it("reads real sensors without commands, and without the real nodes' sessions or
   })
 })
 
+it('leaves rebirth requests to the manifest with --rebirth, and still drives no real actuator', () => {
+  const sensors = [...CONFIGURATION.sensors, { name: 'quiet', requestRebirth: false, mqtt: { topic: 't' } }]
+  const options = { connect: 'sensors', rebirth: true, broker: BROKER } as const
+  const json = restrictConfiguration(JSON.stringify({ ...CONFIGURATION, sensors }), options) ?? ''
+  expect(json.match(/"\w+","requestRebirth":false/g)).toEqual(['"quiet","requestRebirth":false'])
+  expect(JSON.parse(json)).toMatchObject({
+    actuators: [{ mqtt: { address: BROKER } }, { mqtt: { address: BROKER } }],
+  })
+})
+
 it('drives real actuators only with all', () => {
   const all = restrict('all')
   const mqtt = { address: real.address }

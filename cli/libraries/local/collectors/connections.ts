@@ -8,6 +8,8 @@ export type Connect = 'none' | 'sensors' | 'all'
 
 export interface Connections {
   readonly connect: Connect
+  /** Whether `sensors` may publish Sparkplug rebirth requests. */
+  readonly rebirth?: boolean
   /** Address of the embedded broker. */
   readonly broker: string
 }
@@ -32,16 +34,25 @@ export const canCollect = ({ mqtt }: Endpoint, connect: Connect): boolean =>
 export const canActuate = ({ mqtt }: Endpoint, connect: Connect): boolean =>
   connect === 'all' || mqtt !== undefined
 
+/** Whether the sensor reads Sparkplug B, and its manifest allows rebirth requests. */
+export const wantsBirths = ({ mqtt, format, requestRebirth }: Sensor): boolean =>
+  requestRebirth !== false && (format ? format === 'SparkplugB' : mqtt?.topic.includes('spBv1.0/') === true)
+
 export function listLiveSensors({ sensors = [] }: DeviceProfileSpec, connect: Connect): Sensor[] {
   return sensors.filter((sensor) => canCollect(sensor, connect))
 }
 
 /** Returns undefined if no sensor is left. Only known parts are kept, so that a new one cannot connect anywhere. */
-export function restrictConfiguration(json: string, { connect, broker }: Connections): string | undefined {
+export function restrictConfiguration(
+  json: string,
+  { connect, rebirth = false, broker }: Connections,
+): string | undefined {
   const all = JSON.parse(json) as Configuration
   const sensors = all.sensors
     .filter((sensor) => canCollect(sensor, connect))
-    .map((sensor) => (connect === 'none' ? redirect(sensor, broker) : asListener(sensor, connect)))
+    .map((sensor) =>
+      connect === 'none' ? redirect(sensor, broker) : asListener(sensor, connect === 'all' || rebirth),
+    )
   if (sensors.length === 0) return undefined
   const hasInput = ({ sensor }: { readonly sensor?: string }): boolean =>
     sensors.some(({ name }) => name === sensor)
@@ -69,13 +80,13 @@ function asGuest<T extends Endpoint>(part: T): T {
   return part.mqtt ? { ...part, mqtt: { ...part.mqtt, clientId: undefined } } : part
 }
 
-/** Leaves no session on the broker. A Sparkplug rebirth request is a command, so it needs the actuators' consent. */
-function asListener<T extends Endpoint>(sensor: T, connect: Connect): T {
+/** Leaves no session on the broker. A Sparkplug rebirth request is a command, so it needs consent. */
+function asListener<T extends Endpoint>(sensor: T, mayRequest: boolean): T {
   const { mqtt } = asGuest(sensor)
   if (!mqtt) return sensor
   return {
     ...sensor,
-    ...(connect !== 'all' && { requestRebirth: false }),
+    ...(!mayRequest && { requestRebirth: false }),
     mqtt: { ...mqtt, topic: withoutShare(mqtt.topic), sessionExpirySeconds: 0 },
   }
 }
