@@ -7,8 +7,8 @@ import { getField } from './fields.ts'
 export const GOOD_FLAGS = ['true', '1', '192', 'good']
 /** The last name of a path. A dot within a selector separates no names. */
 const LAST_NAME = /\.[^.\]]+$/
-/** The specification of OPC UA's JSON has Status, but publishers also write StatusCode. */
-export const UA_STATUS = /^Status(?:Code)?(?:$|\.)/
+/** The specification of OPC UA's JSON has Status, but publishers also write StatusCode, and node-opcua statusCode. */
+export const UA_STATUS = /^(?:Status(?:Code)?|statusCode)(?:$|\.)/
 /** In an OPC UA status code, one of the two highest bits marks an uncertain or bad value. */
 export const UA_UNCERTAIN = 2 ** 30
 /** Captures the path of a DataValue, whose value may be a variant or a list. */
@@ -34,14 +34,14 @@ export function judgeQuality(
 
 /** A good value has no status, so nobody can tell which of the two names a sender uses until a value is bad. */
 function findBadStatus(content: unknown, valuePath: string): unknown {
-  const [, parent] = UA_VALUE.exec(valuePath) ?? []
-  if (parent === undefined) return undefined
-  return ['Status', 'StatusCode']
-    .map((name) => getField(content, parent + name))
-    .find((status) => {
-      const code = getField(status, 'Code') ?? getField(status, 'Symbol') ?? status
-      return typeof code === 'string'
+  const [, parent = ''] = UA_VALUE.exec(valuePath) ?? []
+  // The status in the header of a DataSetMessage applies to all of its values.
+  return [`${parent}Status`, `${parent}StatusCode`, 'Status']
+    .map((path) => getField(content, path))
+    .map((status) => getField(status, 'Code') ?? getField(status, 'Symbol') ?? status)
+    .find((code) =>
+      typeof code === 'string'
         ? /^(?:Bad|Uncertain)/.test(code)
-        : typeof code === 'number' && code >= UA_UNCERTAIN
-    })
+        : typeof code === 'number' && code >= UA_UNCERTAIN,
+    )
 }

@@ -10,6 +10,10 @@ const SourceTimestamp = new Date(NOW).toISOString()
 type Form = (value: number, flag: object) => unknown
 const ua: Form = (Value, flag) => ({ Payload: { Heat: { Value, SourceTimestamp, ...flag } } })
 const variant: Form = (Body, flag) => ({ Heat: { Value: { Body }, SourceTimestamp, ...flag } })
+const pubSub: Form = (Value, flag) => ({
+  Messages: [{ DataSetWriterId: 1, Payload: { Heat: { Value, ...flag } } }],
+})
+const header: Form = (Heat, flag) => ({ MessageType: 'ua-data', Messages: [{ Payload: { Heat }, ...flag }] })
 const kepware: Form = (v, flag) => ({ values: [{ id: 'Heat', v, ...flag }] })
 const nested: Form = (value, flag) => ({ heat: { value, ...flag } })
 const flat: Form = (heat, flag) => ({ heat, ...flag })
@@ -25,6 +29,10 @@ const CASES: [string, Form, good: object, bad: object][] = [
   ['an empty object', ua, { Status: {} }, { Status: BAD }],
   ['a symbol', ua, { Status: 'Good' }, { Status: BAD.Symbol }],
   ['a variant', variant, {}, { Status: BAD.Code }],
+  ['PubSub without times', pubSub, {}, { Status: BAD }],
+  ["a DataSetMessage's header", header, {}, { Status: BAD.Code }],
+  ['a header with an explicit 0', header, { Status: 0 }, { Status: BAD.Code }],
+  ['node-opcua', flat, { statusCode: { value: 0 } }, { statusCode: { value: BAD.Code } }],
   ['Kepware', kepware, { q: true }, { q: false }],
   ['OPC Classic', nested, { quality: 192 }, { quality: 24 }],
   ['a switch', nested, { quality: 1 }, { quality: 0 }],
@@ -49,13 +57,22 @@ it.each(
     ['p1', isHeard && tick % 5 === 4 ? form(0, bad) : form(20 + tick, good)],
   ])
   const stored: unknown[] = []
-  const properties = fields.map(({ property }) => property)
+  const properties = fields
+    .map(({ property }) => property)
+    .filter(({ name }) => name !== 'Status' && name !== 'DataSetWriterId')
   const intake = new Intake(toCollectorSensor({ ...sensor.fields, properties }), 'edge', ({ values }) =>
     stored.push(values[0]),
   )
   for (const content of [form(21, good), form(0, bad), form(23, good)])
     intake.take({ topic: 'p1', payload: toPayloadBytes(content), arrivedMs: NOW })
   expect(stored).toEqual([21, 23])
+})
+
+it('does not take an OPC UA variable for the status of its neighbors', () => {
+  const { cells } = listenTo('+', (Heat) => [
+    ['p1', { DataSetWriterId: 1, Payload: { Heat, StatusCode: 3 } }],
+  ])
+  expect(cells['p1 Heat']).toEqual([...Array(12).keys()])
 })
 
 it.each<[string, (tick: number) => unknown, warning: string[]]>([

@@ -21,7 +21,7 @@ export interface ProposedQuality {
 interface Place {
   readonly path: string
   readonly name: string
-  /** Code or Symbol, if the flag is an OPC UA object. */
+  /** Code, Symbol or node-opcua's value, if the flag is an OPC UA object. */
   readonly part: string | undefined
   readonly texts: readonly string[]
   readonly isBesideValue: boolean
@@ -37,12 +37,12 @@ interface Candidate {
   readonly verdict: 'flag' | 'likely' | 'doubt' | 'none'
 }
 
-const FLAG_PATH = /^(|.*?\.)(?:(Status(?:Code)?)\.(Code|Symbol)|([^.]+))$/
+const FLAG_PATH = /^(|.*?\.)(?:(Status(?:Code)?(?!\.value)|statusCode)\.(Code|Symbol|value)|([^.]+))$/
 /** Gateways such as Kepware abbreviate the name. */
 const SHORT_NAME = /^qv?$/i
 const VALUE_PATH = new RegExp(`^(.*\\.|)(?:${VALUE_KEYS.join('|')})(?:\\.Body)?(?:\\.\\d+)?$`)
-/** Only a DataValue of OPC UA has these. */
-const UA_TIME = /(?:^|\.)(?:Source|Server)Timestamp$/
+/** Only a DataValue or a DataSetMessage of OPC UA has these. */
+const UA_FIELD = /(?:^|\.)(?:(?:Source|Server)Timestamp|DataSetWriter(?:Id|Name))$/
 /** Good codes other than 0 have at least the bit that announces further details. */
 const UA_DETAIL = 0x400
 /** The limit of quality.good. */
@@ -73,14 +73,16 @@ export function findQuality(
     name === chosen?.name ||
     (verdict === 'flag' && UA_STATUS.test(name) && UA_STATUS.test(chosen?.name ?? ''))
   const doubted = candidates.filter((each) => each.verdict !== 'none' && !isCovered(each))
-  const isAssumed =
-    !chosen &&
-    [...context.keys()].some((path) => UA_TIME.test(path)) &&
-    !excluded.some((name) => UA_STATUS.test(name ?? ''))
+  const isUa =
+    [...context.keys()].some((path) => UA_FIELD.test(path)) ||
+    context.get('MessageType')?.[0]?.value === 'ua-data'
+  const isAssumed = !chosen && isUa && !excluded.some((name) => UA_STATUS.test(name ?? ''))
+  // A variable with the flag's name would be taken for the flag of its neighbors.
+  const field = candidates.some(({ name }) => name === 'StatusCode') ? 'Status' : 'StatusCode'
   const listPaths = (all: readonly Candidate[]): string[] =>
     all.flatMap((each) => each.places.map(({ path }) => path))
   return {
-    setting: isAssumed ? { field: 'StatusCode' } : chosen?.setting,
+    setting: isAssumed ? { field } : chosen?.setting,
     paths: listPaths(candidates.filter(isCovered)),
     doubted: listPaths(doubted),
     remarks: [
@@ -99,12 +101,13 @@ function listPlaces(context: Values, total: number): Place[] {
     if (all.some(({ reading }) => hasOnlyValues(reading.entry))) return []
     // OPC UA writes a good status as null or {}, if at all.
     const texts = all.map(({ value }) => (value === null && UA_STATUS.test(name) ? '' : String(value).trim()))
-    return { path, name, part, texts, isBesideValue: counts.has(parent), values: counts.get(parent) ?? total }
+    const isBesideValue = counts.has(parent) || part === 'value'
+    return { path, name, part, texts, isBesideValue, values: counts.get(parent) ?? total }
   })
 }
 
 function judge(name: string, places: readonly Place[]): Candidate {
-  const part = ['Code', 'Symbol'].find((each) => places.some((place) => place.part === each))
+  const part = ['Code', 'Symbol', 'value'].find((each) => places.some((place) => place.part === each))
   const rated = places.filter((place) => place.part === part)
   const texts = rated.flatMap((place) => place.texts).filter((text) => text !== '')
   const isBesideValue = places.some((place) => place.isBesideValue)
@@ -165,7 +168,7 @@ interface Evidence extends Pick<Candidate, 'others'> {
 function judgeBeside(name: string, { areKnown, kept, bad }: Evidence): Candidate['verdict'] {
   // Here true would be the bad flag.
   if (/invalid/i.test(name)) return 'doubt'
-  if (areKnown && kept > 0) return 'flag'
+  if (areKnown && (kept > 0 || UA_STATUS.test(name))) return 'flag'
   return kept > bad ? 'likely' : 'doubt'
 }
 
