@@ -4,6 +4,7 @@ import { isSparkplugTopic } from '#edge-agent/collector/payloads/sparkplug.ts'
 import { formatList } from '#util/text/shorten.ts'
 import { type Remark, warn } from '../../decisions.ts'
 import { toName } from '../../sources.ts'
+import { toStoredNumber } from '../sensor.ts'
 import { MOST, type Values } from './roles.ts'
 import { type DecodedReading, isInflux } from './readings.ts'
 
@@ -108,12 +109,13 @@ function separate(
   }
 }
 
-/** Devices have the same fields. A level such as `status` or `power` has its own. */
+/** Devices have the same numbers. A level such as `power`, or the ID of a variable, has its own and shares only words. */
 function sharesFields(key: Key, { readings, paths }: Traffic, propertyLevel = -1): boolean {
   if (new Set(readings.map(key)).size === 1) return true
   const owners = new Map<string, Set<unknown>>()
   for (const each of readings)
-    for (const path of [...each.values.keys()].filter((one) => paths.has(one))) {
+    for (const [path, value] of each.values) {
+      if (!paths.has(path) || toStoredNumber(value) === undefined) continue
       const name = each.levels[propertyLevel] ?? path
       owners.set(name, (owners.get(name) ?? new Set()).add(key(each)))
     }

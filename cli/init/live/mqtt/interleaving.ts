@@ -20,6 +20,8 @@ export interface Pattern {
   readonly timing: 'simultaneous' | 'independent' | 'turns' | 'irregular' | 'successive'
   /** Whether each text returns at a steady rate. */
   readonly isRegular: boolean
+  /** Whether all readings together come at a steady rate. */
+  readonly hasOneRhythm: boolean
   /** Whether some number is much closer to the last one with the same text than to the one just before. */
   readonly separatesValues: boolean
 }
@@ -40,6 +42,8 @@ const COARSER = 4
 const STEADY = 1.5
 /** A text changes often if it does in this share of the readings. */
 const OFTEN = 0.25
+/** Fewer numbers than this share may be other names of a text, as a frequency is of a radio channel. */
+const MANY = 0.25
 
 /** `order` sorts the readings. Their own time counts, unless it is much coarser than their arrival. */
 export function groupIntoInstants(
@@ -77,7 +81,8 @@ export function judgeField(
   const shared = withOthers.filter(({ size }) => size > 1).length
   const isSimultaneous =
     shared >= NEARLY_ALL * withOthers.length && shared >= Math.min(MIN_REPEATS, sets.length)
-  const rhythm = isSimultaneous ? 'simultaneous' : findRhythm(common, second, timing.times)
+  const hasOneRhythm = isSteady(listSteps([...timing.times]))
+  const rhythm = isSimultaneous ? 'simultaneous' : findRhythm(common, second, timing.times, hasOneRhythm)
   const changes = texts.filter((text, at) => at > 0 && text !== texts[at - 1]).length
   const isOften = changes >= OFTEN * texts.length
   const distinct = new Set(texts).size
@@ -86,31 +91,39 @@ export function judgeField(
     isRegular: isSimultaneous
       ? sets.filter(({ size }) => size === distinct).length >= NEARLY_ALL * sets.length
       : rhythm !== undefined,
+    hasOneRhythm,
     // Most fields never need this, and it costs a pass over all columns.
     get separatesValues() {
-      return columns.some((numbers) => separates(texts, numbers))
+      const moving = columns.map((numbers) => sumChanges(texts, numbers)).filter(({ between }) => between > 0)
+      const apart = moving.filter(({ within, between }) => 2 * within < between)
+      return apart.some(({ within }) => within > 0 || isSimultaneous || apart.length >= MANY * moving.length)
     },
   }
 }
+
+const isSteady = (pauses: readonly number[], usual = pauses): boolean =>
+  getQuantile(pauses, NEARLY_ALL) < STEADY * getQuantile(usual, 1 - NEARLY_ALL)
 
 /** `common` and `second` are the positions of the two most frequent texts. */
 function findRhythm(
   common: readonly number[],
   second: readonly number[],
   times: readonly number[],
+  hasOneRhythm: boolean,
 ): 'independent' | 'turns' | undefined {
   const listPauses = (positions: readonly number[]): number[] =>
     listSteps(positions.map((at) => times[at] ?? 0))
-  const isSteady = (pauses: readonly number[], usual = pauses): boolean =>
-    getQuantile(pauses, NEARLY_ALL) < STEADY * getQuantile(usual, 1 - NEARLY_ALL)
   const pauses = listPauses(common)
   const interrupted = pauses.filter((_, at) => (common[at + 1] ?? 0) - (common[at] ?? 0) > 1)
   if (interrupted.length < MIN_REPEATS || !isSteady(interrupted, pauses)) return undefined
   if (interrupted.length < SURE_REPEATS && !isSteady(listPauses(second))) return undefined
-  return interrupted.length === pauses.length && isSteady(listSteps([...times])) ? 'turns' : 'independent'
+  return interrupted.length === pauses.length && hasOneRhythm ? 'turns' : 'independent'
 }
 
-function separates(texts: readonly string[], numbers: readonly number[]): boolean {
+function sumChanges(
+  texts: readonly string[],
+  numbers: readonly number[],
+): { within: number; between: number } {
   const last = new Map<string, number>()
   let within = 0
   let between = 0
@@ -122,5 +135,5 @@ function separates(texts: readonly string[], numbers: readonly number[]): boolea
     within += Math.abs(number - same)
     between += Math.abs(number - (numbers[at - 1] ?? 0))
   }
-  return 2 * within < between
+  return { within, between }
 }

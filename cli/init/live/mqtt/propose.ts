@@ -24,7 +24,7 @@ import {
   type Separation,
   UNSEPARATED,
 } from './separate.ts'
-import { findCollisions, findMixes, type Mix, type ReplayedValue } from './series.ts'
+import { findMixes, type Mix, type ReplayedValue } from './series.ts'
 import { selectByTopic, type Survey, surveyMessages } from './survey.ts'
 
 type Sensor = Omit<SensorFields, 'name'>
@@ -65,20 +65,24 @@ export function proposeForMessages(
   recording: Recording,
   request: Request,
 ): ProposedSensor {
-  const survey = surveyMessages(topic, recording, request)
-  let separation = UNSEPARATED
-  for (let attempts = 1; ; attempts++) {
-    const draft = draftSensor({ address, recording, survey }, request, separation)
-    const { proposed, mixes } = draft
-    const sure = mixes.filter(({ isSure }) => isSure)
-    const better = attempts < MAX_ATTEMPTS ? separate(sure, draft, survey, request) : undefined
-    if (!better && sure[0] && !request.draft) throw refuse(sure[0], draft)
-    if (!better)
-      return {
-        ...proposed,
-        remarks: [...proposed.remarks, ...mixes.map((mix) => describeUnseparated(mix, draft))],
-      }
-    separation = better
+  const source = { address, recording, survey: surveyMessages(topic, recording, request) }
+  const hasRows = ({ proposed }: Draft): boolean =>
+    [...proposed.rows.values()].some(({ length }) => length > 0)
+  let draft = draftSensor(source, request, UNSEPARATED)
+  for (let attempts = 1; attempts < MAX_ATTEMPTS; attempts++) {
+    const sure = draft.mixes.filter(({ isSure }) => isSure)
+    const separation = separate(sure, draft, source.survey, request)
+    const next = separation && draftSensor(source, request, separation)
+    // A sensor that stores nothing mixes nothing, but it is no improvement.
+    if (!next || (hasRows(draft) && !hasRows(next))) break
+    draft = next
+  }
+  const { proposed, mixes } = draft
+  const mixed = mixes.find(({ isSure }) => isSure)
+  if (mixed && !request.draft) throw refuse(mixed, draft)
+  return {
+    ...proposed,
+    remarks: [...proposed.remarks, ...mixes.map((mix) => describeUnseparated(mix, draft))],
   }
 }
 
@@ -87,11 +91,12 @@ function draftSensor(
   request: Request,
   separation: Separation,
 ): Draft {
-  const {
-    batch,
-    clock: { timestamp },
-    quality,
-  } = survey
+  const { clock, quality } = survey
+  const { timestamp } = clock
+  // Without a batch, the collector would take a list for one reading as soon as a selector matches in it.
+  const isList =
+    separation.splits.size > 0 && survey.readings.some(({ entry }) => Array.isArray(entry.envelope))
+  const batch = survey.batch ?? (isList ? '.' : undefined)
   const { label, ignore = [], group = separation.devices.at(-1), given } = request
   const timeZone = given.settings.time?.timeZone
   const layout = findLayout(survey.expanded, { ...survey, label, group })
@@ -102,9 +107,8 @@ function draftSensor(
   const fallback = levels.findLast((level) => !/[+#{]/.test(level)) ?? ''
   const { fields, stepSeconds, unusable } = proposeFields(observations, fallback, request)
   checkFields(fields, survey, label)
-  const mqtt = { address, topic: levels.join('/') }
   const sensor = {
-    mqtt,
+    mqtt: { address, topic: levels.join('/') },
     device,
     timestamp,
     timeZone: timestamp && timeZone,
@@ -113,8 +117,12 @@ function draftSensor(
     stepSeconds,
   }
   const properties = fields.map(({ property }) => property)
-  const { rows, values, dropped } = replay({ ...sensor, properties }, recording, listNodes(levels, related))
-  const exempt = new Set([device, ...survey.clock.paths, ...quality.paths, ...quality.doubted])
+  const nodes = listNodes(levels, related)
+  const judged = replay({ ...sensor, properties }, recording, nodes)
+  const starved = 'badQuality' in judged.skipped ? listStarved(fields, judged.values, label) : []
+  const { rows, values } =
+    starved.length > 0 ? replay({ ...sensor, properties, quality: undefined }, recording, nodes) : judged
+  const exempt = new Set([device, ...clock.paths, ...quality.paths, ...quality.doubted])
   const isIgnored = fields.map((field) => ignore.some((text) => isNamed(field, text)))
   const options = {
     properties,
@@ -123,14 +131,13 @@ function draftSensor(
     isIgnored: (place: number) => isIgnored[place] === true,
   }
   const hasDevices = device !== undefined || levels.includes('{device}')
-  const collisions = findCollisions(values, options).map((place) => properties[place]?.name ?? '')
+  const { mixes, collisions } = findMixes(values, options)
   const remarks = [
-    ...describeLosses(unusable, collisions),
+    ...describeLosses({ unusable, collisions, starved }, formatCounts(judged.skipped)),
     ...survey.remarks,
     ...(hasDevices ? [] : [ONE_MACHINE]),
     ...layout.remarks,
     ...separation.remarks,
-    ...dropped,
   ]
   const proposed = {
     sensor: { fields: sensor, comments: describeSensor(sensor) },
@@ -139,7 +146,7 @@ function draftSensor(
     hasDevices,
     remarks,
   }
-  return { proposed, mixes: findMixes(values, options), layout, fields, observations, separation }
+  return { proposed, mixes, layout, fields, observations, separation }
 }
 
 /** Whether a flag's value names the field with this path. */
@@ -174,20 +181,40 @@ function checkFields(
     throw new Error(`--label ${label}: init has not heard it; ${formatRemarks([unborn], 'warning').join()}`)
 }
 
-function describeLosses(unusable: readonly string[], collisions: readonly string[]): Remark[] {
-  const unused = note('fields', `${formatCells(unusable)} are identifiers or free text, or too many`, {
-    choice: 'the sensor leaves them out',
-  })
-  const names = formatCells([...new Set(collisions)])
-  const mixed = warn(
-    'fields',
-    `${collisions.length} times, one message has different values of ${names} for the same device and time`,
-    {
-      choice: 'the rows may mix several series',
-      flag: 'if a field tells them apart, name it with --group',
-    },
-  )
-  return [...(unusable.length > 0 ? [unused] : []), ...(collisions.length > 0 ? [mixed] : [])]
+/** Returns the label or all inputs if they have no good value. A machine that is off is no reason to refuse. */
+function listStarved(
+  fields: ProposedSensor['fields'],
+  values: readonly ReplayedValue[],
+  label: string | undefined,
+): string[] {
+  const stored = new Set(values.map(({ place }) => fields[place]))
+  const inputs = fields.filter((field) => !isNamed(field, label) && !field.property.values)
+  return [fields.filter((field) => isNamed(field, label)), inputs]
+    .flatMap((own) => (own.some((field) => stored.has(field)) ? [] : own))
+    .map(({ property }) => property.name)
+}
+
+function describeLosses(
+  { unusable, collisions, starved }: Record<'unusable' | 'collisions' | 'starved', readonly string[]>,
+  dropped: string,
+): Remark[] {
+  return [
+    unusable.length > 0 &&
+      note('fields', `${formatCells(unusable)} are identifiers or free text, or too many`, {
+        choice: 'the sensor leaves them out',
+      }),
+    collisions.length > 0 &&
+      warn('fields', `different values of ${formatCells(collisions)} arrive together for one device`, {
+        choice: 'the rows may mix several series',
+        flag: 'if a field tells them apart, name it with --group',
+      }),
+    starved.length > 0 &&
+      warn('quality', `no value of ${formatCells(starved)} was good while init listened`, {
+        choice: 'its guesses rest on bad values, which the sensor will drop',
+        flag: 'start again when the values are good',
+      }),
+    dropped !== '' && warn('messages', `a collector would have dropped these messages or values: ${dropped}`),
+  ].filter((remark) => remark !== false)
 }
 
 interface Observing {
@@ -246,7 +273,7 @@ function replay(
   fields: Sensor,
   { messages }: Recording,
   nodes: readonly string[],
-): { rows: Map<string, Row[]>; values: ReplayedValue[]; dropped: Remark[] } {
+): { rows: Map<string, Row[]>; values: ReplayedValue[]; skipped: Record<string, number> } {
   const sensor = toCollectorSensor(fields)
   const rows = new Map<string, Row[]>()
   const values: ReplayedValue[] = []
@@ -264,14 +291,7 @@ function replay(
     return intake.skipped
   })
   // A collector would have asked for the births, and the survey counts these messages.
-  const counts = formatCounts(sumSkipped(skipped.map(({ unknownAlias: _early, ...others }) => others)))
-  return {
-    rows,
-    values,
-    dropped: counts
-      ? [warn('messages', `a collector would have dropped these messages or values: ${counts}`)]
-      : [],
-  }
+  return { rows, values, skipped: sumSkipped(skipped.map(({ unknownAlias: _early, ...others }) => others)) }
 }
 
 function describeSensor(sensor: Sensor): Record<string, string> {
@@ -285,5 +305,6 @@ function describeSensor(sensor: Sensor): Record<string, string> {
   return {
     'mqtt.topic': `${topic.includes('{device}') ? "{device} is the machine's name. " : ''}${nodes}`,
     ...Object.fromEntries(set),
+    ...(sensor.batch === '.' && { batch: 'The message itself is a list of readings.' }),
   }
 }

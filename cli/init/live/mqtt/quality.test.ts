@@ -75,6 +75,21 @@ it('does not take an OPC UA variable for the status of its neighbors', () => {
   expect(cells['p1 Heat']).toEqual([...Array(12).keys()])
 })
 
+it.each<[string, unknown, name: string]>([
+  ['the label', { heat: { v: 1, q: true }, fault: { v: 0, q: false } }, 'fault'],
+  ['all inputs', { heat: { v: 1, q: false }, fault: { v: 0, q: true } }, 'heat'],
+  [
+    'everything',
+    { heat: { Value: 1, Status: BAD }, fault: { Value: 0, Status: BAD }, SourceTimestamp },
+    'heat',
+  ],
+])('keeps the flag and warns if it never hears a good value of %s', (_name, content, name) => {
+  const { sensor, cells, warnings } = listenTo('+', () => [['p1', content]], { label: 'fault' })
+  expect(sensor.fields.quality).toBeDefined()
+  expect([cells['p1 heat']?.[0], cells['p1 fault']?.[0]]).toEqual([1, 0])
+  expect(warnings).toContainEqual(expect.stringMatching(`no value of .*"${name}" was good`))
+})
+
 it.each<[string, (tick: number) => unknown, warning: string[]]>([
   ['a measurement', (tick) => ({ heat: tick, quality: 190 + (tick % 4) }), []],
   ["a machine's state", (tick) => ({ heat: tick, status: tick < 9 ? 'ok' : 'fault' }), []],

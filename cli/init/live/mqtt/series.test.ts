@@ -111,6 +111,35 @@ it.each<[string, topic: string, Plant, cells: string[], flags?: object]>([
     {},
   ],
   [
+    'a list of OPC UA samples with a field that all share',
+    '+',
+    (tick) => [
+      ['p1', ['a', 'b'].map((id) => ({ Uri: 'urn:x', DisplayName: id, Value: { Value: heat(id, tick) } }))],
+    ],
+    ['p1 a', 'p1 b'],
+    {},
+  ],
+  [
+    'a list in which one entry has the label',
+    '+',
+    (tick) => [
+      [
+        'p1',
+        [
+          { part: 'a', heat: heat('a', tick), fault: 0 },
+          { part: 'b', heat: heat('b', tick) },
+        ],
+      ],
+    ],
+    ['p1 a_heat', 'p1 b_heat'],
+  ],
+  [
+    'a hexadecimal address',
+    't',
+    both((line, v) => [['t', { address: `0x0${line}`, heat: v, fault: 0 }]]),
+    ['0x0a heat', '0x0b heat'],
+  ],
+  [
     'SenML base names',
     '{device}',
     both((id, v) => [['p1', [{ bn: `${id}:`, n: 'heat', v }]]]),
@@ -172,6 +201,47 @@ it('leaves out a minor field that two topics share', () => {
   ])
   expect(Object.keys(cells)).toEqual(['p1 heat', 'p1 load'])
   expect(warnings).toEqual([expect.stringMatching(/"seq".*level 2.*leaves them out/)])
+})
+
+it("takes a variable's ID for neither the device nor an input", () => {
+  const { cells } = listenTo(
+    't',
+    (tick, ms) =>
+      ['heat', 'load', 'fault'].map((id) => ['t', `opcua,host=gw,id=${id} ${id}=${tick % 2} ${ms}`]),
+    FAULT,
+  )
+  expect(Object.keys(cells).sort()).toEqual(['gw fault', 'gw heat', 'gw load', 'gw name'])
+})
+
+const keyed = (key: string, a: unknown, b: unknown): Plant =>
+  both((line, v) => [['p1', { [key]: line === 'a' ? a : b, heat: v }]])
+/** The channel changes at random. */
+const hop =
+  (delays: readonly number[]): Plant =>
+  (tick) => {
+    const line = 'abbabaabbaba'[tick] ?? ''
+    return [
+      ['p1', { channel: line === 'a' ? 1 : 2, heat: heat(line, tick) }, delays[tick % delays.length] ?? 0],
+    ]
+  }
+
+it.each<[string, Plant, doubted: string[]]>([
+  ['a fraction', keyed('depth', 0.5, 1.5), ['depth']],
+  ['a boolean', keyed('inlet', true, false), ['inlet']],
+  ['a number at random times', hop([0, 4000, 500]), ['channel']],
+  ['a SenML unit', both((u, v) => [['p1', [{ n: 'heat', u, v }]]]), ['fields']],
+  ['nothing but their order', both((_line, v) => [['p1', { heat: v }]]), ['fields']],
+  ['a number of one steady sender', hop([0]), []],
+  [
+    'a radio channel with its frequency',
+    (tick) => [
+      ['p1', { channel: tick % 3, hertz: 868e6 + (tick % 3), heat: tick, a: tick, b: tick, c: tick }],
+    ],
+    [],
+  ],
+])('warns only of a likely mix if readings differ in %s', (_name, plant, doubted) => {
+  const { remarks } = listenTo('{device}', plant)
+  expect(remarks.filter(({ kind }) => kind === 'warning').map(({ subject }) => subject)).toEqual(doubted)
 })
 
 const run =

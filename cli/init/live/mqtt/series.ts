@@ -2,6 +2,7 @@
 // whether a step averages them, one overwrites the other, or they alternate from row to row.
 import { SWITCH_WORDS } from '#data-readers/readings/rules.ts'
 import type { Entry, TakenValue } from '#edge-agent/collector/payloads/decoder.ts'
+import { isNumber } from '#edge-agent/collector/payloads/fields.ts'
 import { isSparkplugTopic } from '#edge-agent/collector/payloads/sparkplug.ts'
 import type { ReceivedMessage } from '#edge-agent/collector/sources/source.ts'
 import type { PropertyFields } from '../sensor.ts'
@@ -14,7 +15,7 @@ export interface ReplayedValue extends TakenValue {
 }
 
 /** In the order in which they are tried as the device. A name is that of a measurement, a record or a sender. */
-const KEY_KINDS = ['tag', 'text', 'name', 'integer', 'level'] as const
+const KEY_KINDS = ['tag', 'text', 'name', 'integer', 'level', 'number'] as const
 type KeyKind = (typeof KEY_KINDS)[number]
 
 export interface Mix {
@@ -46,7 +47,11 @@ type Found = Omit<Mix, 'places' | 'texts'> & { readonly texts: readonly string[]
 const STATE_NAME = /(?:state|status|mode|phase|step|event)$/i
 const SELECTORS = /^(?:\[[^\]]*\]\.)+/
 
-export function findMixes(values: readonly ReplayedValue[], options: SeriesOptions): Mix[] {
+/** `collisions` are the other properties that seem to have several series, although no field tells these apart. */
+export function findMixes(
+  values: readonly ReplayedValue[],
+  options: SeriesOptions,
+): { mixes: Mix[]; collisions: string[] } {
   const mixes = new Map<string, Mix>()
   const add = (tracks: readonly Track[], found: Found): void => {
     const id = `${found.kind} ${found.isSure} ${found.key}`
@@ -65,16 +70,30 @@ export function findMixes(values: readonly ReplayedValue[], options: SeriesOptio
       add(same, found)
   const rank = ({ kind, isIrregular }: Mix): number =>
     KEY_KINDS.indexOf(kind) + (isIrregular && kind === 'text' ? KEY_KINDS.length : 0)
-  return [...mixes.values()].sort((one, other) => rank(one) - rank(other))
+  const sorted = [...mixes.values()].sort((one, other) => rank(one) - rank(other))
+  const collisions = tracks.flatMap((track) => {
+    const { place } = track[0] as ReplayedValue
+    return sorted.some(({ places }) => places.has(place)) || !collides(track)
+      ? []
+      : (options.properties[place]?.name ?? '')
+  })
+  return { mixes: sorted, collisions: [...new Set(collisions)] }
 }
 
-/** Returns a property's index for each time that one message has different values of it for the same device and time. */
-export function findCollisions(values: readonly ReplayedValue[], options: SeriesOptions): number[] {
-  const collides = (one: ReplayedValue, other: ReplayedValue | undefined): boolean =>
+/** Whether one message has different values for the same time, or a value's place in its instant acts as a key. */
+function collides(track: Track): boolean {
+  const differs = (one: ReplayedValue, other: ReplayedValue | undefined): boolean =>
     one.message === other?.message && one.timeMs === other.timeMs && one.value !== other.value
-  return listTracks(values, options).flatMap((track) =>
-    track.filter((each, at) => collides(each, track[at - 1])).map(({ place }) => place),
+  if (track.some((each, at) => differs(each, track[at - 1]))) return true
+  const { order, ...timing } = groupIntoInstants(
+    track.map(({ timeMs, message }) => [timeMs, message.arrivedMs]),
   )
+  let turn = 0
+  const turns = timing.instants.map((instant, at, all) =>
+    String((turn = instant === all[at - 1] ? turn + 1 : 0)),
+  )
+  const pattern = judgeField(turns, timing, [order.map((at) => track[at]?.value ?? NaN)])
+  return pattern.timing === 'simultaneous' && pattern.isRegular && pattern.separatesValues
 }
 
 /** A word that all series share, such as the name of their site, loses nothing. */
@@ -130,8 +149,7 @@ function compareFields(
   return [...new Set(fields.flatMap((each) => [...each.keys()]))].flatMap((key) => {
     const all = fields.map((each) => (each.get(key) ?? '') as string | number)
     const kind = isExempt(key) ? undefined : classify(key, all, hasTags)
-    // A value cannot tell its own series apart.
-    if (kind === undefined || columns.every(({ path }) => path === key)) return []
+    if (kind === undefined) return []
     const texts = all.map(String)
     const distinct = [...new Set(texts)]
     const pattern = judgeField(
@@ -139,13 +157,15 @@ function compareFields(
       timing,
       columns.flatMap(({ path, numbers }) => (numbers && path !== key ? [numbers] : [])),
     )
+    // A value cannot tell its own series apart, unless it is a name that comes together with other names.
+    if (columns.every(({ path }) => path === key) && pattern.timing !== 'simultaneous') return []
     const isState = STATE_NAME.test(key) || distinct.every((text) => SWITCH_WORDS.has(text.toLowerCase()))
     const isSure = decide(pattern, kind, isState)
     return isSure === undefined ? [] : { key, kind, texts: distinct, isSure, isIrregular: !pattern.isRegular }
   })
 }
 
-/** Returns undefined for a constant, a measurement, and an identifier of each message. */
+/** Returns undefined for a constant, and for a field whose values rarely repeat. */
 function classify(key: string, all: readonly unknown[], hasTags: boolean): KeyKind | undefined {
   const { size } = new Set(all)
   if (size < 2) return undefined
@@ -153,17 +173,27 @@ function classify(key: string, all: readonly unknown[], hasTags: boolean): KeyKi
   if (2 * size > all.length) return undefined
   // Line protocol and some gateways send measurements as texts.
   if (all.every((value) => /^\d+$/.test(String(value)))) return 'integer'
-  return all.some((value) => typeof value === 'string' && Number.isNaN(Number(value))) ? 'text' : undefined
+  return all.some((value) => typeof value === 'string' && value.trim() !== '' && !isNumber(value.trim()))
+    ? 'text'
+    : 'number'
 }
 
-/** Returns whether the field surely tells series apart, or undefined if it is a state. */
+/** Returns whether the field surely tells series apart, or undefined if it is a state or a measurement. */
 function decide(pattern: Pattern, kind: KeyKind, isStateName: boolean): boolean | undefined {
   const { timing, isRegular } = pattern
   const isSimultaneous = timing === 'simultaneous'
   if (kind === 'name') return true
-  if (kind === 'integer') return isRegular && pattern.separatesValues ? isSimultaneous : undefined
+  if (kind === 'integer' || kind === 'number') return decideNumber(pattern, kind)
   if (isStateName) return isRegular || isSimultaneous ? isRegular && isSimultaneous : undefined
   return kind === 'tag' ? timing !== 'successive' : decideText(pattern)
+}
+
+/** A fraction is never sure, because a measurement that has not changed yet would be taken for a key. */
+function decideNumber(pattern: Pattern, kind: KeyKind): boolean | undefined {
+  const { timing, isRegular, hasOneRhythm } = pattern
+  // The measurements of one sender change at random too, but its messages keep their rhythm.
+  const mayBeKey = isRegular || (timing === 'irregular' && !hasOneRhythm)
+  return mayBeKey && pattern.separatesValues ? kind === 'integer' && timing === 'simultaneous' : undefined
 }
 
 function decideText(pattern: Pattern): boolean | undefined {
