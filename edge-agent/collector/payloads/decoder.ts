@@ -44,6 +44,8 @@ export interface Origin {
   readonly id: string
   /** Completes the warning "property X receives values from …", including a remedy. */
   readonly conflict: string
+  /** SenML may use one name for quantities in different units. */
+  readonly unit?: string | undefined
 }
 
 /** Throws PayloadError if the whole message is unusable. Unusable parts are reported to `skip`. */

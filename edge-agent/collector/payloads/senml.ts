@@ -36,14 +36,17 @@ export function decodeSenml(content: unknown, arrivedMs: number, { sensor }: Dec
   const selected = getSelectedNames(sensor)
   const values: NamedValue[] = []
   let base = { bn: '', bt: 0, bv: 0, bs: 0 }
+  let baseUnit: unknown
   for (const item of content) {
     const record = parseRecord(item)
     const { bn = base.bn, bt = base.bt, bv = base.bv, bs = base.bs, n = '', t = 0 } = record
     base = { bn, bt, bv, bs }
+    baseUnit = record['bu'] ?? baseUnit
     const value = resolveValue(record, base)
     if (value === undefined) continue
     const group = sensor.device === BASE_NAME ? bn.replace(/[:/]$/, '') : undefined
-    const origin = { id: bn + n, conflict: CONFLICT }
+    const unit = record['u'] ?? baseUnit
+    const origin = { id: bn + n, conflict: CONFLICT, unit: typeof unit === 'string' ? unit : undefined }
     for (const name of new Set([bn + n, n])) {
       if (selected.has(name)) values.push({ name, value, ...resolveTime(bt + t, arrivedMs), origin, group })
     }

@@ -110,7 +110,9 @@ function compareNames(track: Track, { properties }: SeriesOptions): Found[] {
   const { name = '', field = name } = properties[place] ?? {}
   const texts = [...new Set(track.map((each) => each.entry.getOrigin?.(field)?.id ?? ''))]
   const key = isInflux(entry) ? 'name' : isSparkplugTopic(message.topic) ? 'sparkplugId' : 'bn'
-  return texts.length > 1 ? [{ key, kind: 'name', texts, isSure: true }] : []
+  if (texts.length > 1) return [{ key, kind: 'name', texts, isSure: true }]
+  const units = [...new Set(track.flatMap((each) => each.entry.getOrigin?.(field)?.unit ?? []))]
+  return units.length > 1 ? [{ key: 'u', kind: 'name', texts: units, isSure: true }] : []
 }
 
 /** In Sparkplug B, a level has the type of the message. */
