@@ -51,6 +51,8 @@ export interface Profile {
   readonly missing: ReadonlyMap<string, number>
   /** The cells such as NA that stay among the values of a category. */
   readonly markers?: readonly string[]
+  /** Set if the source has seen it count up before it made rows. */
+  readonly isCount?: boolean
   /** Set if a flag has given the kind. */
   readonly answer?: 'category' | 'number'
   readonly isNumeric: boolean

@@ -49,7 +49,7 @@ export function refineColumns(
   const people = findPeople(open, others)
   const { devices, series } = findDevices(others, keys, order)
   const findKind = (column: RowProfile): Profile['kind'] | undefined => {
-    if (numbersRows(column)) return 'counter'
+    if (column.isCount === true || numbersRows(column)) return 'counter'
     if (!devices.includes(column) && countsUp(column, series)) return 'counter'
     // A patient's weight is still a quantity for the next patient, and the series' keys are only a guess.
     const mayBeAddress = !column.isNumeric || (column.isInteger && keys.length > 0 && !order.holdsOutGroups)

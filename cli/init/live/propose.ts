@@ -32,10 +32,12 @@ export interface Live {
   readonly log: EventLog | undefined
 }
 
-export const profileRows = (observed: ProposedSensor): RowSource => ({
-  ...profileTables({ nodes: toTables(observed), location: {} }),
-  isExcerpt: true,
-})
+export function profileRows(observed: ProposedSensor): RowSource {
+  const source = profileTables({ nodes: toTables(observed), location: {} })
+  const counts = new Set(observed.fields.flatMap(({ isCount, property }) => (isCount ? property.name : [])))
+  const columns = source.columns.map((column) => ({ ...column, isCount: counts.has(column.name) }))
+  return { ...source, columns, isExcerpt: true }
+}
 
 export function proposeForSensor(name: string, live: Live, request: Request, model?: Uint8Array): Proposal {
   const rows = new Map([...live.source.nodes.keys()].map((node) => [node, SAMPLES]))

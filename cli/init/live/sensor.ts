@@ -20,6 +20,8 @@ export interface Field {
   readonly intervalMs: number
   /** Words among its numbers, which the collector drops. */
   readonly strayWords: readonly string[]
+  /** Whether its whole numbers rose with each message of each device. */
+  readonly isCount?: boolean
 }
 
 export interface ProposedSensor {

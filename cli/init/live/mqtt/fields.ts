@@ -2,10 +2,17 @@
 import { listSteps } from '#data-readers/cells/table.ts'
 import { isSparkplugTopic } from '#edge-agent/collector/payloads/sparkplug.ts'
 import { getQuantile } from '../../columns/order.ts'
-import { describeValues, type Field, sampleValues, MAX_PROPERTIES, nameProperties } from '../sensor.ts'
-import { MOST } from './roles.ts'
-import { type DecodedReading, isValuePath, VALUE_KEYS } from './readings.ts'
 import type { Request } from '../../settings.ts'
+import {
+  describeValues,
+  type Field,
+  MAX_PROPERTIES,
+  nameProperties,
+  sampleValues,
+  toStoredNumber,
+} from '../sensor.ts'
+import { type DecodedReading, isValuePath, VALUE_KEYS } from './readings.ts'
+import { MOST } from './roles.ts'
 
 export interface Observation {
   readonly path: string
@@ -32,6 +39,8 @@ export interface Proposed {
 
 /** A value is held for this many of its longest pauses. */
 const HELD_PAUSES = 3
+/** Fewer numbers may rise by chance. */
+const MIN_COUNTED = 5
 const RARE_SECONDS = 3600
 const DAY_SECONDS = 86_400
 /** The limit of carryForwardSeconds. */
@@ -94,6 +103,7 @@ export function proposeFields(
         settings?.values !== undefined,
       ),
       intervalMs: intervals[at] ?? NaN,
+      isCount: isCount(all),
       source,
       origin: level ?? path,
     }
@@ -109,6 +119,18 @@ export function proposeFields(
 /** Sparkplug B sends only changes, and a value is valid until the next one or its sender's death. */
 const isLasting = (all: readonly Observation[]): boolean =>
   all.every(({ reading }) => isSparkplugTopic(reading.message.topic))
+
+/** Steps and held values blur a count, so the messages themselves show it best. */
+function isCount(all: readonly Observation[]): boolean {
+  return [...Map.groupBy(all, ({ device }) => device).values()].every((own) => {
+    const numbers = own.map(({ value }) => toStoredNumber(value) ?? NaN)
+    return (
+      numbers.length >= MIN_COUNTED &&
+      numbers.every(Number.isInteger) &&
+      listSteps(numbers).every((step) => step > 0)
+    )
+  })
+}
 
 function chooseHold(pauses: readonly number[] = [], stepSeconds = 1): number {
   const longest = getQuantile(pauses, 0.999) / 1000

@@ -187,6 +187,12 @@ it.each<[string, topic: string, Plant, RegExp, flags?: object]>([
     both((id, v) => [['t', [{ bn: `x/${id}/`, n: 'fault', v }]]]),
     /field bn \("x\/a\/fault"/,
   ],
+  [
+    'SenML units',
+    't',
+    (tick) => [['t', [{ n: 'fault', u: tick % 2 ? 'Cel' : '%RH', v: tick }]]],
+    /field u \("%RH", "Cel"/,
+  ],
 ])('refuses series that differ in %s, unless it is a draft', (...[, topic, plant, message, flags = {}]) => {
   expect(() => listenTo(topic, plant, { ...FAULT, ...flags })).toThrow(message)
   expect(listenTo(topic, plant, { ...FAULT, ...flags, draft: true }).warnings).toContainEqual(
@@ -229,7 +235,6 @@ it.each<[string, Plant, doubted: string[]]>([
   ['a fraction', keyed('depth', 0.5, 1.5), ['depth']],
   ['a boolean', keyed('inlet', true, false), ['inlet']],
   ['a number at random times', hop([0, 4000, 500]), ['channel']],
-  ['a SenML unit', both((u, v) => [['p1', [{ n: 'heat', u, v }]]]), ['fields']],
   ['nothing but their order', both((_line, v) => [['p1', { heat: v }]]), ['fields']],
   ['a number of one steady sender', hop([0]), []],
   [
@@ -275,4 +280,11 @@ it.each<[string, Plant, doubted: string[]]>([
   const { cells, remarks } = listenTo('{device}', plant)
   expect(cells).toHaveProperty(['p1 heat'])
   expect(remarks.filter(({ kind }) => kind === 'warning').map(({ subject }) => subject)).toEqual(doubted)
+})
+
+it('sees a count in the messages, although the rows have its means', () => {
+  const { fields } = listenTo('{device}', (tick) => [['p1', { seq: tick, heat: tick % 5 }]], {
+    set: ['stepSeconds=10'],
+  })
+  expect(fields.map(({ isCount }) => isCount)).toEqual([true, false])
 })
