@@ -159,7 +159,7 @@ const Sensor = z
       .optional()
       .describe('Payload format; JSON includes single values. If unset, detected per message, except JPEG.'),
     batch: FieldPath.optional().describe(
-      "Field of a JSON message that holds a list of readings. A top-level list and Telegraf's metrics need no setting. The paths of device and timestamp fall back to the enclosing message.",
+      "Field of a JSON message that holds a list of readings. A top-level list and Telegraf's metrics need no setting, but . makes each entry of a top-level list a reading of its own. The paths of device and timestamp fall back to the enclosing message.",
     ),
     quality: Quality.optional(),
     requestRebirth: z

@@ -1201,8 +1201,8 @@ spec:
                           - JPEG
                       batch:
                         description: Field of a JSON message that holds a list of readings. A top-level list and Telegraf's metrics
-                          need no setting. The paths of device and timestamp fall back to the enclosing
-                          message.
+                          need no setting, but . makes each entry of a top-level list a reading of its own.
+                          The paths of device and timestamp fall back to the enclosing message.
                         type: string
                         minLength: 1
                         maxLength: 256
