@@ -48,12 +48,13 @@ export function refineColumns(
   )
   const people = findPeople(open, others)
   const { devices, series } = findDevices(others, keys, order)
+  // A patient's weight is still a quantity for the next patient, and the series' keys are only a guess.
+  const mayBeAddress = ({ isNumeric, isInteger }: Profile): boolean =>
+    !isNumeric || (isInteger && keys.length > 0 && !order.holdsOutGroups)
   const findKind = (column: RowProfile): Profile['kind'] | undefined => {
     if (column.isCount === true || numbersRows(column)) return 'counter'
     if (!devices.includes(column) && countsUp(column, series)) return 'counter'
-    // A patient's weight is still a quantity for the next patient, and the series' keys are only a guess.
-    const mayBeAddress = !column.isNumeric || (column.isInteger && keys.length > 0 && !order.holdsOutGroups)
-    if (mayBeAddress && !devices.includes(column) && namesEach(column, devices)) return 'address'
+    if (mayBeAddress(column) && !devices.includes(column) && namesEach(column, devices)) return 'address'
     return people.has(column) ? 'person' : undefined
   }
   const kinds = new Map<Profile, Profile['kind'] | undefined>(
