@@ -120,7 +120,9 @@ function isOpen(column: RowProfile, role: Role['choice'], hasFixedGroups: boolea
   // The name only makes the reading safer: nobody is asked whether to list patients.
   if (isAnswered(column) || (column.kind !== 'person' && PERSON.test(toPlain(column.name)))) return false
   if (role === 'subject') return !hasFixedGroups && !(countKnown(column) < MIN_KNOWN)
-  return role === 'number' ? column.isInteger && !hasCategories(column) : LEFT_OUT.has(column.kind)
+  if (role === 'number') return column.isInteger && !hasCategories(column)
+  const hasAnswers = isListable(column) || column.isNumeric || !hasFixedGroups
+  return LEFT_OUT.has(column.kind) && hasAnswers
 }
 
 /** Returns the share of the test set's values that the nodes have too, or NaN without a test set. */
@@ -160,7 +162,6 @@ function toWarning(
     ...(isNumeric ? [['number', `--number ${word} if it is a quantity`] as const] : []),
   ] as const
   const what = isOfAll ? "the label's variance" : 'the variance that the inputs leave'
-
   const evidence = `the ${size} values of ${quote(name)} repeat, and their groups explain ${formatPercent(share)} of ${what}`
   const taken = role === 'left out' ? 'left out' : `a ${role}`
   const answers = offered.map(([answer]) => answer)

@@ -227,6 +227,15 @@ describe('only the user knows', () => {
     expect(roles).toMatchObject({ id: 'subject', age: 'number' })
   })
 
+  it('asks no question to which no flag is an answer', () => {
+    const remark: Make = (row, node) =>
+      `${'z'.repeat(300)}${'abcdefghijklmnopqrstuvwx'.charAt(code(row, node))}`
+    expect([{}, { group: 'none' }].map((flags) => propose({ remark, y }, flags).asked)).toEqual([
+      ['remark'],
+      [],
+    ])
+  })
+
   it('lets a test set of new subjects settle a guess', () => {
     const units = (first: number): Columns => ({ unit: (row, node) => first + code(row, node), y })
     expect([0, 100].map((first) => propose(units(0), {}, { test: units(first) }).asked)).toEqual([
