@@ -53,6 +53,11 @@ describe('--model trees', () => {
     )
   })
 
+  it('writes no rule for new categories if --set removes the columns', async () => {
+    const { read } = await write({ model: 'trees', set: ['columns=null'] })
+    expect(String(read('manifests/device-profile.yaml'))).not.toContain('whenUnknown')
+  })
+
   it('balances a rare class, and says what the probabilities then mean', async () => {
     const { spec, read } = await write({ model: 'trees', label: 'state' })
     expect(spec?.training?.classWeights).toBe('Balanced')

@@ -105,7 +105,7 @@ function proposeMasks(nodes: number): Decision[] {
 }
 
 /** Trees send a missing value to one side of each split, so a gap or a new category need not cost a prediction. */
-function proposeGaps({ model: { inputs: [input] = [] }, dataset, sensor }: Draft): Decision[] {
+function proposeGaps({ model: { inputs: [input] = [] }, dataset, sensor, decisions }: Draft): Decision[] {
   const { columns = [] } = input ?? {}
   const derived = new Set<unknown>(Object.values(dataset.calendar ?? {}))
   const filled = columns.flatMap((column, place) => {
@@ -119,8 +119,10 @@ function proposeGaps({ model: { inputs: [input] = [] }, dataset, sensor }: Draft
     return set(`model.inputs.0.columns.${place}.missing`, missing)
   })
   const names = listNames(columns.filter(({ categories }) => categories))
+  const isRemoved = decisions.some(({ subject, choice }) => subject === 'dataset.columns' && !choice)
   // A collector itself drops the words that it does not know, and sites have their own setting.
-  if (names.length === 0 || sensor || dataset.columns?.some(({ whenUnknown }) => whenUnknown)) return filled
+  if (names.length === 0 || isRemoved || sensor || dataset.columns?.some(({ whenUnknown }) => whenUnknown))
+    return filled
   const listed = names.length + (dataset.columns?.length ?? 0) > MAX_RULES ? ['*'] : names
   const rules = listed.map((name) => ({ name, whenUnknown: 'Missing' as const }))
   return [
