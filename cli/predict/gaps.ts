@@ -3,6 +3,7 @@ import { toArrayNames } from '#data-readers/table/arrays.ts'
 import { quote } from '#data-readers/table/diagnosis.ts'
 import type { DatasetConfiguration } from '#data-readers/configuration.ts'
 import { increment } from '#federation/metrics/statistics/statistic.ts'
+import { countOf } from '#util/text/count.ts'
 import { formatList } from '#util/text/shorten.ts'
 import type { Samples } from './samples.ts'
 import type { TracedRows } from './traced-source.ts'
@@ -55,7 +56,7 @@ class GapCounts {
     const columns = [...this.#columns]
       .sort(([, one], [, other]) => other - one)
       .map(([name, count]) => `${count} in ${quote(name)}`)
-    const subject = `${this.#samples} ${noun}${this.#samples === 1 ? '' : 's'}`
+    const subject = countOf(this.#samples, noun)
     return [`${subject} got a prediction despite ${this.#what}: ${formatList(columns, MAX_LISTED)}`]
   }
 }

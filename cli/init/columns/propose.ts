@@ -34,9 +34,9 @@ import { getLearnedLabel, proposeScoring, type Target, type TargetFlags } from '
 export function proposeForColumns(source: ProfiledSource, flags: TargetFlags, model?: Signature): Proposal {
   const choice = chooseColumns(source, flags, model)
   const { target, inputs, order } = choice
-  const { label, compared, groups } = listUsed(source, choice)
+  const { used, label, compared, groups } = listUsed(source, choice)
   const { groupBy } = order.fields
-  const settled = new Set([label?.name, ...listNames(inputs.flatMap(({ columns }) => columns))])
+  const settled = new Set([label?.name, ...listNames(used)])
   const counts = countGroups(groups)
   const isSeries = target.task === 'forecast' || inputs.some(({ window }) => window)
   const proposal = {
@@ -53,10 +53,7 @@ export function proposeForColumns(source: ProfiledSource, flags: TargetFlags, mo
       ...source.decisions,
       ...listColumnRoles(choice),
       ...setFields('dataset', order.fields, order.reasons),
-      ...declareMissing(
-        inputs.flatMap(({ columns }) => columns),
-        label,
-      ),
+      ...declareMissing(used, label),
       ...setFields('dataset', declareColumns(compared, target, order)),
       ...describeInputs(inputs, source),
       set('model.outputs', [target.output], target.reason),

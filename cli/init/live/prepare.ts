@@ -8,7 +8,7 @@ import { DEFAULT_LISTEN_SECONDS } from '../flags.ts'
 import type { Prepare } from '../prepared.ts'
 import type { Request } from '../settings.ts'
 import type { Entry } from '../write-folder.ts'
-import { type Endpoint, matchesBirths, parseEndpoint } from './address.ts'
+import { type Endpoint, matchesBirths, parseEndpoint, toFilter } from './address.ts'
 import type { InitContext, Listening } from './progress.ts'
 import { type Live, profileRows, proposeForSensor, SAMPLES, withHints } from './propose.ts'
 import { formatSensor, type ProposedSensor } from './sensor.ts'
@@ -62,7 +62,7 @@ async function proposeSensor(
   const secret = toSecret(SECRET_KEYS.map((key) => files.get(key)))
   if (topic === undefined)
     return await (await import('./opcua/propose.ts')).proposeForServer(address, secret, request, listening)
-  const [{ record }, { proposeForMessages, toFilter }] = await Promise.all([
+  const [{ record }, { proposeForMessages }] = await Promise.all([
     import('./mqtt/record.ts'),
     import('./mqtt/propose.ts'),
   ])

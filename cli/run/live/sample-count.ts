@@ -6,6 +6,7 @@ import { splitAtTime } from '#data-readers/windows/time-split.ts'
 import { SKIP_REASONS, type SkipReason } from '#federation/wire/reports/skipped.ts'
 import type { Candidate } from '#operator/federated-round/participants/participants.ts'
 import { getReport, hasFiles, readSharedData, toConfiguration } from '#simulation/fleet/tables.ts'
+import { countOf } from '#util/text/count.ts'
 
 export interface SampleCount {
   readonly samples: number
@@ -72,8 +73,8 @@ function describe(samples: number, skipped: Readonly<Record<string, number>>): S
     .sort(([, one], [, other]) => other - one)
     .map(([reason, count]) => {
       const cause = CAUSES[reason] ?? `skipped as ${reason}: ${SKIP_REASONS[reason as SkipReason].meaning}`
-      return `${count} ${count === 1 ? 'row' : 'rows'} ${cause}`
+      return `${countOf(count, 'row')} ${cause}`
     })
-  const text = `${samples} ${samples === 1 ? 'sample' : 'samples'}`
+  const text = countOf(samples, 'sample')
   return { samples, text: causes.length > 0 ? `${text} (not used: ${causes.join(', ')})` : text }
 }

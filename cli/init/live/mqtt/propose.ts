@@ -57,8 +57,6 @@ const COMMENTS = {
     'The values arrive in separate messages, so a row combines those of one step. carryForwardSeconds holds a value until the next.',
 }
 
-export { toFilter } from '../address.ts'
-
 export function proposeForMessages(
   address: string,
   topic: string,
