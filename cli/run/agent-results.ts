@@ -1,5 +1,5 @@
 // Prints the version that each agent serves after a campaign, and its metrics on the test set.
-import { formatBaselineType } from '#insights/verdict/describe.ts'
+import { formatBaselineType } from '#insights/verdict/describe-sentence.ts'
 import type { EvaluationStatus } from '#crds/federated-round/results.ts'
 import { qualifiedName } from '#federation/model-name.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'

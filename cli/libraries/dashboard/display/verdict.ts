@@ -1,5 +1,6 @@
 // Lays out a verdict for the campaign page and the report: the overall scores, and a table with a plot in each row.
-import { type ColumnKey, describeBaseline, describeVerdict } from '#insights/verdict/describe.ts'
+import { type ColumnKey, describeVerdict } from '#insights/verdict/describe.ts'
+import { describeBaseline } from '#insights/verdict/describe-sentence.ts'
 import type { Scores, FederationVerdict } from '#insights/verdict/verdict.ts'
 
 /** In drawing order. The start is often so bad that it would squeeze the others together. */

@@ -4,6 +4,8 @@ import type { Difference, ShownVerdict } from './verdict.ts'
 
 export const PERCENTAGES = ['accuracy', 'balancedAccuracy']
 
+export const MAX_NAMES = 3
+
 export const SAMPLES = {
   TestSet: 'the test set',
   HeldOut: "the nodes' held-out samples",
