@@ -10,7 +10,7 @@ import type { ModelDescription, TensorValue } from '#edge-agent/model-server/run
 import { formatText } from '#insights/csv-text.ts'
 import { sum } from '#util/sum.ts'
 import { ANOMALY_SCORE } from '#training/data/data-description.ts'
-import { areProbabilities } from '#training/data/output-kind.ts'
+import { areProbabilities, toRealProbabilities } from '#training/data/output-kind.ts'
 
 const POWERS = Array.from({ length: 23 }, (_, exponent) => Number(`1e${exponent}`))
 
@@ -27,7 +27,7 @@ export function describeColumns(
   model: ModelDescription,
 ): Columns {
   const { data = {} } = model
-  const { classes = [], steps = 1, anomaly, holds, threshold } = data
+  const { classes = [], steps = 1, anomaly, holds, threshold, classWeights } = data
   if (findMaskOutput(first, data))
     throw new Error(
       'the model predicts a class for each pixel, which does not fit a CSV file; use tributary serve',
@@ -42,6 +42,10 @@ export function describeColumns(
       ? threshold !== 0
       : areProbabilities(Float64Array.from(scores.data as Float32Array), width, holds)
   const names = ['prediction', ...(anomaly ? [ANOMALY_SCORE] : classes.map((name) => `probability_${name}`))]
+  const toShown = (row: readonly number[]): readonly number[] => {
+    const weighted = toProbabilities(row, isScaled)
+    return classWeights ? toRealProbabilities(weighted, classWeights).map(Math.fround) : weighted
+  }
   const texts = new Map(classes.map((name) => [name, formatText(name)]))
   return {
     names:
@@ -56,7 +60,7 @@ export function describeColumns(
       const cells = (predicted.data as string[]).map((name, at) => {
         const row = values.slice(at * width, (at + 1) * width)
         let line = texts.get(name) ?? name
-        for (const value of anomaly ? row : toProbabilities(row, isScaled)) line += `,${formatNumber(value)}`
+        for (const value of anomaly ? row : toShown(row)) line += `,${formatNumber(value)}`
         return line
       })
       return steps === 1

@@ -2,6 +2,7 @@
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { NO_THRESHOLD } from '#edge-agent/model-server/http/class-names.ts'
 import type { ModelDescription } from '#edge-agent/model-server/runtime/messages.ts'
+import { MIN_MEASURED_CASES } from '#federation/metrics/class-weights.ts'
 
 type Campaigns = readonly FederatedRoundSpec[]
 
@@ -22,13 +23,21 @@ export function withClassNumbers(model: ModelDescription, campaigns: Campaigns):
 }
 
 export function listModelNotes(model: ModelDescription, campaigns: Campaigns): string[] {
-  const { anomaly } = model.data ?? {}
+  const { anomaly, classWeights, roughWeights } = model.data ?? {}
+  const isWeighted = campaigns.some(({ training }) => (training?.classWeights ?? 'Equal') !== 'Equal')
   const types = campaigns.map(({ personalization }) => personalization?.type)
   return [
     anomaly && anomaly.threshold === undefined && NO_THRESHOLD,
     countUnnamed(model) > 1 &&
       campaigns.length === 0 &&
       'the model names no classes, so the columns are its raw outputs, counted from 1; for a classifier, add --folder',
+    classWeights &&
+      'the probabilities are corrected for the class weights, but the prediction is not, so it may name a rare class that is not the most probable',
+    roughWeights &&
+      `the held-out samples had fewer than ${MIN_MEASURED_CASES} of a class, so the correction was not measured, and may halve its probabilities; raise evaluation.holdoutFraction`,
+    isWeighted &&
+      !classWeights &&
+      'the folder has a campaign with training.classWeights, but the model does not store them, so its probabilities overstate a rare class; for real ones, train it with training.storeClassWeights: true',
     types.some(Boolean) &&
       `the folder has a campaign with personalization; its file is the global model${types.includes('LocalParameters') ? ', whose local parameters are untrained' : ''}, and only agents serve the personal ones`,
   ].flatMap((note) => (note ? [note] : []))

@@ -23,6 +23,7 @@ import { colorModel, maskModel, plainPng } from '#edge-agent/testing/media-model
 import { ServedModels } from '#edge-agent/testing/served-models.ts'
 import { withAnomalyThreshold } from '#training/data/anomaly-score.ts'
 import { applyDataSettings, type PlannedData } from '#training/data/data.ts'
+import { withClassWeights } from '#training/data/stored-weights.ts'
 import { modelBytes, type ModelParts, node, weight, x } from '#training/testdata/models.ts'
 import { CLI_PROGRAM } from '../testing/entry.ts'
 import { linearModel, train, writeJob } from '../testing/job-folder.ts'
@@ -537,9 +538,23 @@ describe('the command', () => {
     const guide = readFileSync(new URL('../../docs/guides/predictions.md', import.meta.url), 'utf8')
     const [, program = ''] = /### In Python.*?```python\n(.*?)```/s.exec(guide) ?? []
     const path = write('new.csv', 'plan,age,calls\npro,-31.5,1\nbasic,52,\nplus,80,-9\nbasic,18,30\n')
-    const names = (await run(CHURN, path)).rows.map(([name]) => name)
+    const weighted = withClassWeights(CHURN, [1, 1, 1], [0.5, 9, 2])
+    const { rows } = await run(weighted, path)
     const { stdout } = await promisify(execFile)(python, ['-c', program], { cwd: dir })
-    expect(new Set(names).size).toBeGreaterThan(1)
-    expect(stdout.trimEnd().split('\n')).toEqual(names)
+    const printed = stdout
+      .trimEnd()
+      .split('\n')
+      .map((line) => line.split(' '))
+    expect(new Set(rows.map(([name]) => name)).size).toBeGreaterThan(1)
+    expect(printed.map(([name, ...shares]) => [name, ...shares.map(Number)])).toEqual(
+      rows.map(([name, ...cells]) => [
+        name,
+        ...cells.slice(0, 3).map((cell) => expect.closeTo(Number(cell), 3) as number),
+      ]),
+    )
+    await agent.add('weighted', weighted)
+    expect(await (await agent.app.request('/v2/models/weighted')).json()).toMatchObject({
+      parameters: { class_weights: [0.5, 9, 2] },
+    })
   })
 })

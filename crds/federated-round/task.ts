@@ -73,6 +73,7 @@ const TRAINING_UNUSED_BY_EVALUATION: UnusedFields = {
   ...Object.fromEntries(
     [
       'classWeights',
+      'storeClassWeights',
       'augmentation',
       'gradientClipping',
       'frozenParameters',

@@ -163,9 +163,15 @@ const IN_THE_TRAINER = 'do this in the trainer, and pass settings in trainer.con
 
 /** The API server fills in defaults before it runs rules, so a field with a default may only keep that value. */
 const NOT_RECEIVED: readonly (readonly [field: string, isUnset: string, remedy: string])[] = [
-  ...['classWeights', 'augmentation', 'gradientClipping', 'output', 'frozenParameters', 'adapters'].map(
-    (field) => [`training.${field}`, unset(field), IN_THE_TRAINER] as const,
-  ),
+  ...[
+    'classWeights',
+    'storeClassWeights',
+    'augmentation',
+    'gradientClipping',
+    'output',
+    'frozenParameters',
+    'adapters',
+  ].map((field) => [`training.${field}`, unset(field), IN_THE_TRAINER] as const),
   ['training.memoryLimit', unset('memoryLimit'), 'set trainer.container.resources'],
   ['training.device', unset('device'), 'request a GPU in trainer.container.resources'],
   ['training.threads', '!has(self.training) || self.training.threads == 1', IN_THE_TRAINER],

@@ -61,6 +61,12 @@ export const Training = z
       .describe(
         "Sample weighting. Balanced gives every class the same total weight, so that rare classes are learned too. SquareRoot uses the square roots of those weights, which costs less accuracy. The EdgeModel's outputs must declare the classes; nodes report class counts before the first round. Default: Equal.",
       ),
+    storeClassWeights: z
+      .boolean()
+      .optional()
+      .describe(
+        "If true, each version's metadata says by how much classWeights have raised the odds of each class, so that tributary predict, the calibration and twins show real probabilities. The hub measures that on the held-out samples, so nodes also send the statistics of auc. The predicted class and an agent's scores stay the same. The weights reveal the share of each class.",
+      ),
     augmentation: Augmentation.optional(),
     gradientClipping: z
       .object(GradientClipping.shape)

@@ -174,6 +174,12 @@ spec:
                 !has(self.spec.training.classWeights) || !has(oldSelf.spec.training.classWeights) ||
                 self.spec.training.classWeights == oldSelf.spec.training.classWeights) &&
                 (!has(self.spec.training) || !has(oldSelf.spec.training) ||
+                has(self.spec.training.storeClassWeights) || !has(oldSelf.spec.training.storeClassWeights) ||
+                (has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c,
+                c.reason == 'HubRejected'))) && (!has(self.spec.training) || !has(oldSelf.spec.training) ||
+                !has(self.spec.training.storeClassWeights) || !has(oldSelf.spec.training.storeClassWeights) ||
+                self.spec.training.storeClassWeights == oldSelf.spec.training.storeClassWeights) &&
+                (!has(self.spec.training) || !has(oldSelf.spec.training) ||
                 has(self.spec.training.augmentation) || !has(oldSelf.spec.training.augmentation) ||
                 (has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c,
                 c.reason == 'HubRejected'))) && (!has(self.spec.training) || !has(oldSelf.spec.training) ||
@@ -1590,6 +1596,13 @@ spec:
                         - Equal
                         - Balanced
                         - SquareRoot
+                    storeClassWeights:
+                      description: If true, each version's metadata says by how much classWeights have raised the odds of each
+                        class, so that tributary predict, the calibration and twins show real probabilities.
+                        The hub measures that on the held-out samples, so nodes also send the statistics of
+                        auc. The predicted class and an agent's scores stay the same. The weights reveal the
+                        share of each class.
+                      type: boolean
                     augmentation:
                       type: object
                       properties:
@@ -3161,6 +3174,12 @@ spec:
                     it'"
                   fieldPath: .training.classWeights
                 - rule: "!has(self.task) || self.task.type != 'Evaluation' || !has(self.training) ||
+                    (!has(self.training.storeClassWeights))"
+                  message: "this task.type does not use training.storeClassWeights: remove it"
+                  messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.storeClassWeights:
+                    remove it'"
+                  fieldPath: .training.storeClassWeights
+                - rule: "!has(self.task) || self.task.type != 'Evaluation' || !has(self.training) ||
                     (!has(self.training.augmentation))"
                   message: "this task.type does not use training.augmentation: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.augmentation: remove
@@ -3202,6 +3221,11 @@ spec:
                   message: "a container trainer does not receive training.classWeights: remove it; do this in the trainer, and
                     pass settings in trainer.container.config"
                   fieldPath: .training.classWeights
+                - rule: "!has(self.trainer) || !has(self.trainer.container) || (!has(self.training) ||
+                    !has(self.training.storeClassWeights))"
+                  message: "a container trainer does not receive training.storeClassWeights: remove it; do this in the trainer,
+                    and pass settings in trainer.container.config"
+                  fieldPath: .training.storeClassWeights
                 - rule: "!has(self.trainer) || !has(self.trainer.container) || (!has(self.training) ||
                     !has(self.training.augmentation))"
                   message: "a container trainer does not receive training.augmentation: remove it; do this in the trainer, and

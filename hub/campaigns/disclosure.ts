@@ -190,6 +190,7 @@ const campaign = apply<CampaignState>({
   supportsSamplingRate: isPublic,
   supportsEvaluators: isPublic,
   supportsOfflineSeconds: isPublic,
+  supportsStoredClassWeights: isPublic,
   disconnected: isPublic,
   bestByScores: isPublic,
   membersChangedIn: isPublic,

@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises'
 import type { OutputFile, PublishParts } from '#federation/coordinator/compiler.ts'
 import { isTensorDescriptor, TensorDescriptor } from '#federation/trainer/descriptor.ts'
 import { withAnomalyThreshold } from '#training/data/anomaly-score.ts'
+import { withClassWeights } from '#training/data/stored-weights.ts'
 import { withClassThreshold } from '#training/data/data.ts'
 import { readManifest } from '#training/manifest.ts'
 import { publishModel } from '#training/onnx/publish.ts'
@@ -27,5 +28,6 @@ export async function publish(parts: PublishParts, output: WriteOutput): Promise
   const manifest = readManifest(descriptor)
   const published = await publishModel(await readFile(parts.model), manifest, parameters)
   const described = manifest.loss.type === 'Model' ? withClassThreshold(published) : published
-  return finish(withTfliteForm(withAnomalyThreshold(described, parts.anomalyThreshold)))
+  const weighted = withClassWeights(described, manifest.classWeights, parts.classWeights)
+  return finish(withTfliteForm(withAnomalyThreshold(weighted, parts.anomalyThreshold)))
 }

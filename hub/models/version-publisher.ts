@@ -15,7 +15,9 @@ import type { ModelRegistry } from '../recovery/adoption.ts'
 import type { Deletions } from '../recovery/deletions.ts'
 
 export interface Publication
-  extends Pick<VersionRecord, 'rounding' | 'coverage'>, Pick<PublishParts, 'type' | 'formResults'> {
+  extends
+    Pick<VersionRecord, 'rounding' | 'coverage'>,
+    Pick<PublishParts, 'type' | 'formResults' | 'classWeights'> {
   readonly campaign: string
   readonly round: number
   readonly baseVersion: number
@@ -129,6 +131,7 @@ export function toPublishParts(blobs: PublisherContext['blobs'], publication: Pu
     manifest: blobs.path(publication.compilationDigest),
     parameters: blobs.path(publication.parametersDigest),
     anomalyThreshold: publication.anomalyThreshold,
+    classWeights: publication.classWeights,
     formResults: publication.formResults,
   }
 }

@@ -43,6 +43,9 @@ const FIELDS = {
   offlineSeconds: {
     'completion.offlineSeconds': ({ completion }) => completion.offlineSeconds !== undefined,
   },
+  storedClassWeights: {
+    'training.storeClassWeights': ({ training }) => training?.storeClassWeights === true,
+  },
 } satisfies Partial<Record<Capability, Uses>>
 
 function usesWeights(spec: FederatedRoundSpec, profiles: Observation['profiles']): boolean {
@@ -80,6 +83,7 @@ export function isHubTooOld(observed: Observation): boolean {
       'trees',
       'evaluators',
       'offlineSeconds',
+      'storedClassWeights',
     ).length > 0
   )
 }

@@ -137,6 +137,7 @@ function checkProtection(observed: Observation): Situation | undefined {
     'trees',
     'evaluators',
     'offlineSeconds',
+    'storedClassWeights',
   )
   return fields.length === 0 ? undefined : (checkSuspended(observed) ?? toHubOutdated(fields.join(', ')))
 }

@@ -135,6 +135,12 @@ interface Sides {
   readonly holdsOutGroups?: boolean
 }
 
+const STORED_WEIGHTS = set(
+  'campaign.training.storeClassWeights',
+  true,
+  "With the weights in the model file, predict gives real probabilities. They reveal each class's share.\nTo measure them, the hub gets the scores of the held-out rows, as it does for auc.",
+)
+
 /** Chooses the loss, the class weights, the split and the metrics. */
 export function proposeScoring(target: Target, order: Sides, isSeries: boolean): Decision[] {
   const { classes } = target
@@ -148,7 +154,7 @@ export function proposeScoring(target: Target, order: Sides, isSeries: boolean):
   const ranking = classes.length === 2 ? (['auc'] as const) : []
   return [
     set('campaign.training.loss', { type: 'SoftmaxCrossEntropy' }, 'The model predicts a class.'),
-    ...(imbalance ? [set('campaign.training.classWeights', 'SquareRoot', imbalance)] : []),
+    ...(imbalance ? [set('campaign.training.classWeights', 'SquareRoot', imbalance), STORED_WEIGHTS] : []),
     held,
     set(
       'campaign.evaluation.metrics',

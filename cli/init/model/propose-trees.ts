@@ -138,8 +138,7 @@ function proposeGaps({ model: { inputs: [input] = [] }, dataset, sensor, decisio
 /** Trees estimate probabilities well, so with weaker weights a rare class would seldom be the most probable one. */
 function proposeWeights({ comments }: Draft): Decision[] {
   const imbalance = comments.get('campaign.training.classWeights')
-  const meaning =
-    'Balanced keeps the decision from defaulting to the frequent class. The probabilities are then\nthose of data with equally frequent classes, so they overstate a rare class.'
+  const meaning = 'Balanced keeps the decision from defaulting to the frequent class.'
   return imbalance ? [set('campaign.training.classWeights', 'Balanced', `${imbalance}\n${meaning}`)] : []
 }
 

@@ -10,6 +10,10 @@ export function toEffectiveSpec(spec: Partial<FederatedRoundSpec>): object {
   const trees = getTrees(spec)
   if (!trees) return spec
   const { aggregation: _aggregation, training, trainer, ...used } = spec
-  const { loss, classWeights, seed } = training ?? {}
-  return { ...used, training: training && { loss, classWeights, seed }, trainer: { ...trainer, trees } }
+  const { loss, classWeights, storeClassWeights, seed } = training ?? {}
+  return {
+    ...used,
+    training: training && { loss, classWeights, storeClassWeights, seed },
+    trainer: { ...trainer, trees },
+  }
 }

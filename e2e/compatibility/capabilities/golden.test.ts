@@ -50,6 +50,7 @@ const CLIPPING = { clipping: { type: 'Fixed', fixed: { maximumNorm: 1 } } }
 const CAMPAIGNS: Record<string, object> = {
   plain: {},
   task: { task: { type: 'Evaluation' }, rounds: undefined, training: undefined },
+  'stored weights': { training: { loss, classWeights: 'Balanced', storeClassWeights: true } },
   'own loss': { training: { loss: { type: 'Model' } } },
   metrics: {
     training: { loss, classWeights: 'SquareRoot' },

@@ -46,6 +46,7 @@ const ModelMetadata = z.object({
   parameters: z
     .object({
       classes: z.array(z.string()).optional(),
+      class_weights: z.array(z.number()).optional(),
       steps: z.number().optional(),
       holds: z.enum(OUTPUT_KINDS).optional().catch(undefined),
       anomaly: z.boolean().optional(),
@@ -139,10 +140,8 @@ export class AgentClient {
     }
     if (!request.wantsSummary) return prediction
     const facts = { model, isAutoencoder, modelVersion: Number(result.model_version), names: classes.names }
-    return {
-      ...prediction,
-      summary: summarize(result.outputs, { ...facts, holds: classes.parameters?.holds }),
-    }
+    const { holds, class_weights: classWeights } = { ...classes.parameters }
+    return { ...prediction, summary: summarize(result.outputs, { ...facts, holds, classWeights }) }
   }
 
   async #fetchClasses(request: PredictionRequest, path: string, signal: AbortSignal): Promise<Classes> {

@@ -21,3 +21,18 @@ it.each([
     ],
   })
 })
+
+it('reports real probabilities beside the class that the weights have chosen', () => {
+  const outputs = [
+    { name: 'predict', data: ['yes'] },
+    { name: 'y', data: [0.25, 0.75] },
+  ]
+  const facts = { model: 'a.b', modelVersion: 1, isAutoencoder: false, names: ['no', 'yes'] }
+  expect(summarize(outputs, { ...facts, classWeights: [0.5, 6] })).toMatchObject({
+    classes: ['yes'],
+    probabilities: [
+      ['no', expect.closeTo(0.8)],
+      ['yes', expect.closeTo(0.2)],
+    ],
+  })
+})

@@ -3,7 +3,7 @@
 import { TWIN_LIMITS } from '#federation/wire/reports/twins.ts'
 import { sum } from '#util/sum.ts'
 import { ANOMALY_SCORE } from '#training/data/data-description.ts'
-import { areProbabilities, type OutputKind } from '#training/data/output-kind.ts'
+import { areProbabilities, type OutputKind, toRealProbabilities } from '#training/data/output-kind.ts'
 
 import type { Problem } from '../problems.ts'
 import type { Summary } from './prediction.ts'
@@ -21,6 +21,7 @@ export interface ModelFacts {
   /** Undefined if the model's classes have no names. */
   readonly names: readonly string[] | undefined
   readonly holds?: OutputKind | undefined
+  readonly classWeights?: readonly number[] | undefined
 }
 
 /** @param outputs for a model with named classes, `predict` and then the scores, if they were requested */
@@ -38,7 +39,7 @@ export function summarize(outputs: readonly Output[], facts: ModelFacts): Summar
       `returns ${data.length} values for a sample, but a twin holds at most ${TWIN_LIMITS.values}: declare its classes, or use a model with fewer outputs`,
     )
   if (names && classes.length > 0) {
-    return { modelVersion, classes, ...(second && rankClasses(second.data.map(Number), names, facts.holds)) }
+    return { modelVersion, classes, ...(second && rankClasses(second.data.map(Number), names, facts)) }
   }
   const values = data.map(Number)
   if (values.length > 0 && values.map(Math.fround).every(Number.isFinite)) return { modelVersion, values }
@@ -48,9 +49,9 @@ export function summarize(outputs: readonly Output[], facts: ModelFacts): Summar
 function rankClasses(
   scores: readonly number[],
   names: readonly string[],
-  holds: OutputKind | undefined,
+  { holds, classWeights }: ModelFacts,
 ): Pick<Summary, 'probabilities'> {
-  const all = toProbabilities(scores, holds)
+  const all = toRealProbabilities(toProbabilities(scores, holds), classWeights)
   if (all.length !== names.length || !all.every((each) => each >= 0 && each <= 1)) return {}
   const ranked = names
     .map((name, index): [string, number] => [name, all[index] ?? 0])

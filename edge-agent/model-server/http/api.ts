@@ -175,6 +175,7 @@ function toModelMetadata({ manifest, thread, personal }: ActiveModel) {
   const media = findMediaInput(thread.description)
   const parameters = {
     classes: getClassNames(data),
+    class_weights: data.classWeights,
     anomaly: data.anomaly && true,
     anomaly_threshold: data.anomaly?.threshold,
     steps: data.steps,

@@ -7,6 +7,7 @@ import { parseTransfer } from '#federation/coordinator/plan/plan.ts'
 import { isPrivate } from '#federation/coordinator/plan/protection.ts'
 import type { FinishedRound } from '#federation/coordinator/store/results.ts'
 import { decodeDetails, findFinishedRound } from '#federation/coordinator/summary/finished-rounds.ts'
+import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import { toMechanism } from '#federation/privacy/settings-from-spec.ts'
 import { getUnit } from '#federation/privacy/unit.ts'
 import type { Spending } from '../../models/lineage-privacy.ts'
@@ -38,6 +39,7 @@ export function buildPublication(campaign: Campaign, number: number, published: 
     // A deleted round has no quantized deltas left, so agents get a lossless delta or the whole file.
     rounding: findDeltaChain(campaign, { result: rounds.get(number)?.result }, published),
     anomalyThreshold: decodeDetails(summary)?.anomalyThreshold,
+    classWeights: findMeasuredWeights(plan, finished),
     formResults: getFormResults(plan, finished),
     metrics: summary.metrics,
     coverage: summary.coverage,
@@ -45,6 +47,15 @@ export function buildPublication(campaign: Campaign, number: number, published: 
     samples: isPrivate(plan) ? 0 : samples,
     spending: findSpending(campaign, finished),
   }
+}
+
+/** Returns undefined unless the campaign stores class weights. */
+export function findMeasuredWeights(
+  plan: Campaign['plan'],
+  { summary }: FinishedRound,
+): number[] | undefined {
+  const { storesClassWeights } = { ...readEvaluationSettings(plan.training.local.evaluation) }
+  return storesClassWeights ? (decodeDetails(summary)?.classWeights ?? []) : undefined
 }
 
 function getFormResults(plan: Campaign['plan'], { form }: FinishedRound): Publication['formResults'] {

@@ -4,6 +4,7 @@ import type { OutputFile, PublishParts } from '#federation/coordinator/compiler.
 import { readTreeDescriptor, type TreeDescriptor } from '#federation/trees/descriptor.ts'
 import { buildEnsemble } from '#federation/trees/ensemble.ts'
 import { decodeForest, type Forest } from '#federation/trees/forest.ts'
+import { withClassWeights } from '#training/data/stored-weights.ts'
 import { withScaledOutput } from '#training/data/scaled-output.ts'
 import { readStoredScales } from '#training/data/stored-scales.ts'
 import { GraphBuilder } from '#training/graph/builder.ts'
@@ -18,7 +19,8 @@ import { readSignature, type TreeSignature } from './signature.ts'
 export async function publishTrees(parts: PublishParts, output: WriteOutput): Promise<OutputFile> {
   const descriptor = await readTreeDescriptor(parts.manifest)
   const forest = decodeForest(descriptor.trees, await readFile(parts.parameters))
-  return output(writeTrees(await readFile(parts.model), descriptor, forest))
+  const model = writeTrees(await readFile(parts.model), descriptor, forest)
+  return output(withClassWeights(model, forest.classWeights, parts.classWeights))
 }
 
 /** @param base the version that the campaign started from */

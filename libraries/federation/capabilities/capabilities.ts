@@ -323,6 +323,14 @@ export const CAPABILITIES = {
     hub: flag('CampaignState', 'supportsOfflineSeconds', CAMPAIGN_WAITS),
     controller: WAITS_FOR_OFFLINE_NODES,
   },
+  storedClassWeights: {
+    since: '0.6.0',
+    feature: '`training.storeClassWeights`',
+    operator: 'It **ignores the field**, so the version has no weights.',
+    hub: flag('CampaignState', 'supportsStoredClassWeights', CAMPAIGN_WAITS),
+    agent: 'Its metadata lacks `class_weights`, so twins overstate a rare class.',
+    collector: 'Its twins overstate a rare class.',
+  },
   orphanedCollectors: {
     since: '0.6.0',
     feature: 'Stopping a collector whose DeviceProfile is gone',

@@ -29,6 +29,8 @@ export const EvaluationSettings = z.object({
   minimumSamples: z.int().min(0),
   /** Absent: nodes send no anomaly scores. */
   anomalyQuantile: z.number().gt(0).max(1).optional(),
+  /** Whether the hub measures the effect of the class weights for its versions. That needs the statistics of auc. */
+  storesClassWeights: z.boolean().optional(),
 })
 export type EvaluationSettings = z.infer<typeof EvaluationSettings>
 

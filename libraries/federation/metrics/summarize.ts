@@ -3,6 +3,7 @@
 import type { EvaluationDetails, Ratio, Statistics } from '../wire/generated/tributary.ts'
 import { WITHHELD_REASONS } from './accumulator.ts'
 import { deriveBaseline } from './baseline.ts'
+import { measureClassWeights } from './class-weights.ts'
 import { computeSpreads, describeClasses, findAnomalyThreshold } from './details.ts'
 import { finalizeAll, Group } from './group.ts'
 import type { Metric, Pooled, Target } from './metric.ts'
@@ -128,7 +129,16 @@ export class EvaluationAggregator {
     const declared = this.#declared
     const [group] = [...this.#groups.values()].sort((a, b) => b.nodes - a.nodes)
     const means = averageMeans(this.#nodes, group)
-    const empty = { nodes: 0, samples: 0, withheld: {}, classes: [], confusion: [], spreads: [], notes: [] }
+    const empty = {
+      nodes: 0,
+      samples: 0,
+      withheld: {},
+      classes: [],
+      confusion: [],
+      spreads: [],
+      notes: [],
+      classWeights: [],
+    }
     if (!settings || this.#nodes.length === 0) return { metrics: sortKeys(means), details: empty }
     const others = this.#nodes.filter((node) => !group || node.group !== group)
     const withheld = countReasons(others)
@@ -252,6 +262,7 @@ function summarizeGroup(group: Group, pooled: Pooled, { settings, declared }: Co
       ...computeBaseline(group, pooled, selected),
       ...classes,
       ...anomalies,
+      classWeights: settings.storesClassWeights ? measureClassWeights(pooled, group.meanWeight) : [],
       notes: [...missing, ...computed.notes, ...classes.notes, ...anomalies.notes],
     },
   }

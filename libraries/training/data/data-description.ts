@@ -45,6 +45,10 @@ export const DataDescription = z.object({
   inputs: z.array(z.object({ name: z.string(), ...InputContent.shape })).optional(),
   /** Class labels, in index order. */
   classes: z.array(z.string()).optional(),
+  /** By how much class weights have raised the odds of each class, if the campaign stores that. */
+  classWeights: z.array(z.number().positive()).optional().catch(undefined),
+  /** Set if `classWeights` has a weight of the training whose effect was not measured. */
+  roughWeights: z.boolean().optional(),
   /** A single-output model predicts class 1 when its output exceeds this value. */
   threshold: z.number().optional(),
   /** What the prediction holds, if the EdgeModel declares it. */

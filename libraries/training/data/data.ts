@@ -78,6 +78,7 @@ export function applyDataSettings(source: Uint8Array, data: string): Uint8Array 
     ...others,
     ...(inputs.length > 1 ? { inputs } : inputs[0]),
     ...describeThresholds(source, planned),
+    ...keepClassWeights(source, planned),
   })
 }
 
@@ -216,6 +217,14 @@ function assertNoIndices(columns: readonly PlannedColumn[], isOneHot: boolean): 
 function describeThresholds(model: Uint8Array, planned: PlannedData): DataDescription {
   if (planned.reconstruct) return { anomaly: descriptionIn(model)?.anomaly ?? {} }
   return describeClassThreshold(model, planned)
+}
+
+/** An imported version keeps its class weights too. Its outputs stay in their order, whatever the classes are called. */
+function keepClassWeights(model: Uint8Array, { classes }: PlannedData): DataDescription {
+  const { classWeights, roughWeights } = tryCall(() => descriptionIn(model)) ?? {}
+  return classWeights && classWeights.length === (classes ?? classWeights).length
+    ? { classWeights, roughWeights }
+    : {}
 }
 
 function describeClassThreshold(model: Uint8Array, settings: PlannedData | DataDescription): DataDescription {

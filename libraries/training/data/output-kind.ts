@@ -23,3 +23,14 @@ export function areProbabilities(
   if (!scores.every((score) => score >= 0 && score <= 1)) return false
   return classes === 1 || Math.abs(sum(scores.slice(0, classes)) - 1) < SUM_TOLERANCE
 }
+
+/** Undoes what class weights have done to the odds of each class. */
+export function toRealProbabilities(
+  weighted: readonly number[],
+  classWeights: readonly number[] | undefined,
+): readonly number[] {
+  if (classWeights?.length !== weighted.length) return weighted
+  const odds = weighted.map((probability, index) => probability / (classWeights[index] ?? 1))
+  const total = sum(odds)
+  return odds.map((each) => each / total)
+}

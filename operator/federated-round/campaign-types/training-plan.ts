@@ -63,10 +63,13 @@ export function buildTrainingPlan(subject: PlanSubject, revision: number, engine
 }
 
 function buildEvaluationSettings({ campaign: { spec }, model }: PlanSubject): EvaluationSettings {
-  const { evaluation, until, survey } = spec
+  const { evaluation, until, survey, training } = spec
+  const stores = training?.storeClassWeights === true && (training.classWeights ?? 'Equal') !== 'Equal'
+  const also = [...(until ? [until.metric] : []), ...(stores ? ['auc'] : [])]
   return {
     ...(evaluation.metrics && { metrics: evaluation.metrics }),
-    ...(until && { also: [until.metric] }),
+    ...(also.length > 0 && { also }),
+    ...(stores && { storesClassWeights: true }),
     minimumSamples: survey.minSamples,
     ...(model?.anomalyQuantile !== undefined && { anomalyQuantile: model.anomalyQuantile }),
   }

@@ -12,6 +12,8 @@ export interface AloneSettings extends NodeSettings {
   /** Paths of the starting version with its surveyed scales, the campaign's graph descriptor and its result. */
   readonly files: { readonly model: string; readonly manifest: string; readonly parameters: string }
   readonly evaluation: EvaluationSettings
+  /** Set if the published version stores class weights. */
+  readonly measuredWeights?: readonly number[] | undefined
   readonly survey: SurveyPlan | undefined
   readonly test: TestSet | undefined
   readonly personal: PersonalSettings | undefined
@@ -41,6 +43,8 @@ export interface AloneEngine {
   readonly countRounds?: (last: number) => number
   /** A node stops after this many rounds without a better model. */
   readonly patience?: number | undefined
+  /** The class weights of the campaign's result. Absent or empty if all classes weigh the same. */
+  readonly classWeights?: Iterable<number> | undefined
   /** The work of a round, in passes of a network over the training samples. */
   readonly epochs: number
   /** Returns the campaign's result for a node that trained on these samples in these rounds. */

@@ -14,6 +14,7 @@ import { RecordCache } from '#util/cache/record-cache.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { type SampleSource, TrainingDiverged } from '#training/index.ts'
 import { type DataDescription, descriptionIn } from '#training/data/data-description.ts'
+import { describeClassWeights } from '#training/data/stored-weights.ts'
 import type { AloneEngine, AloneRound, AloneSettings, Learner } from './alone-engine.ts'
 import { collectEvidence, type Evidence } from './evidence.ts'
 import { type ImportanceJob, measureImportance } from './importance.ts'
@@ -145,10 +146,13 @@ export class AloneTrainer {
   }
 
   async #prepare(signal: AbortSignal): Promise<Shared> {
-    const { files, test, spec } = this.#settings
+    const { files, test, spec, measuredWeights } = this.#settings
     const model = await readFile(files.model)
     const engine = await ENGINES[getCampaignType(spec).name as ComparedType](this.#settings, model)
-    const shared = { engine, description: descriptionIn(model), warnings: [] }
+    // As in the published version, so that the figures have the probabilities of `tributary predict`.
+    const base = descriptionIn(model)
+    const description = { ...base, ...describeClassWeights(base, engine.classWeights, measuredWeights) }
+    const shared = { engine, description, warnings: [] }
     try {
       const reading = { manifest: engine.manifest, cache: this.#cache, signal }
       return { ...shared, test: test && (await openTestSet(test, reading)) }

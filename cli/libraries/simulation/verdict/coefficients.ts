@@ -72,9 +72,16 @@ export async function findCoefficients(
   const terms = probes.map(({ term }, at) => ({ ...term, values: slopes[at] ?? [] }))
   return {
     ...describeScores(getLossActivation(loss), intercepts.length, description?.classes),
-    intercepts,
+    intercepts: removeClassWeights(intercepts, description?.classWeights),
     terms,
   }
+}
+
+/** Class weights shift only the intercepts. A single one is that of the second class against the first. */
+function removeClassWeights(intercepts: readonly number[], weights: readonly number[] = []): number[] {
+  const [first = 1, second = 1] = weights
+  const factors = intercepts.length === 1 ? [second / first] : weights
+  return intercepts.map((intercept, index) => intercept - Math.log(factors[index] ?? 1))
 }
 
 function listProbes(groups: Draw['groups'], description: DataDescription | undefined): Probe[] {

@@ -13,6 +13,8 @@ import { evaluateSamples, type Evaluator, type ScoredSamples } from './scored-sa
 export interface Evidence {
   readonly isTestSet: boolean
   readonly classes: readonly string[] | undefined
+  /** Set if the published version stores them. */
+  readonly classWeights?: readonly number[] | undefined
   /** Has the confusion matrix, and for two classes the histograms of the scores. */
   readonly ranking: NodeEvaluation | undefined
   /** Only for a table. */
@@ -37,6 +39,7 @@ export async function collectEvidence(
   return {
     isTestSet: scored === test,
     classes: description?.classes,
+    classWeights: description?.classWeights,
     ranking: isRanked ? await evaluateSamples(source, parameters, { ...evaluator, settings }) : undefined,
     draw,
     coefficients: draw && (await findCoefficients(draw, description, evaluator)),

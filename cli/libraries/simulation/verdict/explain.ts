@@ -7,6 +7,7 @@ import type { ShownVerdict } from '#insights/verdict/verdict.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { sumBy } from '#util/sum.ts'
 import type { AloneResult } from './alone-trainer.ts'
+import type { Evidence } from './evidence.ts'
 import { isComplete, pool } from './scores.ts'
 import type { AloneThreads } from './train-alone.ts'
 import { choosePositive, describeTwoClasses } from './two-classes.ts'
@@ -24,7 +25,7 @@ export async function explainModel(
   const parts = first.isTestSet ? [first] : all
   const classes = pool(parts.flatMap(({ ranking }) => ranking ?? []))
   const samples = sumBy(parts, ({ ranking }) => ranking?.samples ?? 0)
-  const { confusion, ...curves } = explainClasses(classes, samples, first.classes)
+  const { confusion, ...curves } = explainClasses(classes, samples, first)
   // Personal models have coefficients of their own. A shared model must be linear on the samples of every node.
   const isLinear = !spec.personalization && parts.every(({ coefficients }) => coefficients)
   const explanation = {
@@ -52,7 +53,7 @@ export async function explainModel(
 function explainClasses(
   group: Group | undefined,
   samples: number,
-  names: readonly string[] = [],
+  { classes: names = [], classWeights = [] }: Evidence,
 ): Explanation {
   if (!group) return {}
   const getName = (index: number): string => (names[index] ?? String(index)).slice(0, MAX_NAME_LENGTH)
@@ -60,7 +61,8 @@ function explainClasses(
   const { size } = pooled.target
   const [scores] = size === 2 ? (pooled.scores ?? []) : []
   const { index, scores: ranked } = scores ? choosePositive(scores) : { index: 1 }
-  const curves = ranked && describeTwoClasses(ranked, samples)
+  const weight = (classWeights[index] ?? 1) / (classWeights[1 - index] ?? 1)
+  const curves = ranked && describeTwoClasses(ranked, samples, weight)
   const { confusion } = describeClasses(pooled, group.confusion, group.meanWeight)
   const rows = Array.from({ length: confusion.length / size }, (_, row) => ({
     label: getName(row),

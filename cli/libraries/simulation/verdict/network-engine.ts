@@ -32,6 +32,7 @@ export async function loadNetworkEngine(settings: AloneSettings, model: Uint8Arr
   return {
     manifest: compiled.manifest,
     start,
+    classWeights: (await readManifestFile(files.manifest)).classWeights,
     epochs,
     async getFederated(samples, rounds, signal) {
       const replay = { rounds, samples, epochs, global, signal, featureCache }

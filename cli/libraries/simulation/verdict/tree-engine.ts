@@ -34,6 +34,7 @@ export async function loadTreeEngine(settings: AloneSettings, model: Uint8Array)
   const opened = { predictor: createPredictor(descriptor), [Symbol.asyncDispose]: () => Promise.resolve() }
   return {
     manifest,
+    classWeights: federated.classWeights,
     epochs: EPOCHS_PER_ROUND,
     patience: spec.until?.patience,
     // The trees of a campaign grow also in the rounds that a node misses, and a node alone would miss none.

@@ -30,11 +30,16 @@ export function choosePositive(scores: ClassScores): { index: number; scores: Cl
   return { index: 0, scores: { positives: negate(negatives), negatives: negate(positives) } }
 }
 
-/** Returns undefined if the samples are too few, or all of one class. */
+/**
+ * Returns undefined if the samples are too few, or all of one class.
+ * @param weight the factor by which class weights have raised the odds of the positive class
+ */
 export function describeTwoClasses(
-  scores: ClassScores,
+  weighted: ClassScores,
   samples: number,
+  weight = 1,
 ): Omit<TwoClasses, 'positive'> | undefined {
+  const scores = { ...weighted, shift: Math.log(weight) }
   const positives = countScores(scores.positives)
   const negatives = countScores(scores.negatives)
   if (positives === 0 || negatives === 0 || samples < 2 * MIN_CALIBRATION_SAMPLES) return undefined
@@ -67,7 +72,11 @@ export function describeTwoClasses(
 }
 
 /** Joins neighboring scores, from the highest down. A remainder below `leastSize` joins the last bin. */
-function joinBins(scores: ClassScores, leastSize: number, isFull: (bin: Bin) => boolean): Bin[] {
+function joinBins(
+  scores: ClassScores & { shift: number },
+  leastSize: number,
+  isFull: (bin: Bin) => boolean,
+): Bin[] {
   const bins: Bin[] = []
   let remaining = countScores(scores.positives) + countScores(scores.negatives)
   forEachThreshold(scores, (positives, negatives, logOdds) => {
@@ -76,7 +85,7 @@ function joinBins(scores: ClassScores, leastSize: number, isFull: (bin: Bin) => 
     if (!bin || (mayClose && bin.size >= leastSize && isFull(bin)))
       bins.push((bin = { positives: 0, size: 0, expected: 0, threshold: 0 }))
     const size = positives + negatives
-    bin.threshold = 1 / (1 + Math.exp(-logOdds))
+    bin.threshold = 1 / (1 + Math.exp(scores.shift - logOdds))
     bin.positives += positives
     bin.size += size
     bin.expected += size * bin.threshold

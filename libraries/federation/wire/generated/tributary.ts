@@ -2734,7 +2734,11 @@ export interface CampaignState {
     | boolean
     | undefined;
   /** absent: the open round waits for none, or the hub is 0.5.0 or older */
-  disconnected?: DisconnectedNodes | undefined;
+  disconnected?:
+    | DisconnectedNodes
+    | undefined;
+  /** absent from hubs of 0.5.0 and older, which ignore storesClassWeights in LocalTraining.evaluation */
+  supportsStoredClassWeights?: boolean | undefined;
 }
 
 /** The disconnected nodes that the open round waits for, in the survey, for updates, for a group or for evaluations. */
@@ -2823,6 +2827,8 @@ export interface EvaluationDetails {
     | undefined;
   /** metrics that are undefined or left out, and why */
   notes: string[];
+  /** see metrics/class-weights.ts; empty unless the campaign stores them */
+  classWeights: number[];
 }
 
 export interface EvaluationDetails_WithheldEntry {
@@ -22985,6 +22991,7 @@ function createBaseCampaignState(): CampaignState {
     bestByScores: undefined,
     supportsOfflineSeconds: undefined,
     disconnected: undefined,
+    supportsStoredClassWeights: undefined,
   };
 }
 
@@ -23127,6 +23134,9 @@ export const CampaignState: MessageFns<CampaignState> = {
     }
     if (message.disconnected !== undefined) {
       DisconnectedNodes.encode(message.disconnected, writer.uint32(562).fork()).join();
+    }
+    if (message.supportsStoredClassWeights !== undefined) {
+      writer.uint32(568).bool(message.supportsStoredClassWeights);
     }
     return writer;
   },
@@ -23512,6 +23522,14 @@ export const CampaignState: MessageFns<CampaignState> = {
             message.disconnected = DisconnectedNodes.decode(reader, reader.uint32());
             continue;
           }
+          case 71: {
+            if (tag !== 568) {
+              break;
+            }
+
+            message.supportsStoredClassWeights = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -23599,6 +23617,7 @@ export const CampaignState: MessageFns<CampaignState> = {
     message.disconnected = (object.disconnected !== undefined && object.disconnected !== null)
       ? DisconnectedNodes.fromPartial(object.disconnected)
       : undefined;
+    message.supportsStoredClassWeights = object.supportsStoredClassWeights ?? undefined;
     return message;
   },
 };
@@ -24230,6 +24249,7 @@ function createBaseEvaluationDetails(): EvaluationDetails {
     spreads: [],
     anomalyThreshold: undefined,
     notes: [],
+    classWeights: [],
   };
 }
 
@@ -24265,6 +24285,13 @@ export const EvaluationDetails: MessageFns<EvaluationDetails> = {
     }
     for (const v of message.notes) {
       writer.uint32(74).string(v!);
+    }
+    if (message.classWeights.length !== 0) {
+      writer.uint32(82).fork();
+      for (const v of message.classWeights) {
+        writer.double(v);
+      }
+      writer.join();
     }
     return writer;
   },
@@ -24367,6 +24394,24 @@ export const EvaluationDetails: MessageFns<EvaluationDetails> = {
             message.notes.push(reader.string());
             continue;
           }
+          case 10: {
+            if (tag === 81) {
+              message.classWeights.push(reader.double());
+
+              continue;
+            }
+
+            if (tag === 82) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.classWeights.push(reader.double());
+              }
+
+              continue;
+            }
+
+            break;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -24403,6 +24448,7 @@ export const EvaluationDetails: MessageFns<EvaluationDetails> = {
     message.spreads = object.spreads?.map((e) => NodeSpread.fromPartial(e)) || [];
     message.anomalyThreshold = object.anomalyThreshold ?? undefined;
     message.notes = object.notes?.map((e) => e) || [];
+    message.classWeights = object.classWeights?.map((e) => e) || [];
     return message;
   },
 };
