@@ -5,6 +5,7 @@ import packageDescription from '../package.json' with { type: 'json' }
 import { createBackupCommand, createRestoreCommand } from './backup/command.ts'
 import { createCheckCommand } from './check/command.ts'
 import { createCompareCommand } from './compare/command.ts'
+import { createRefitCommand } from './refit/command.ts'
 import { createCompleteCommand, createCompletionCommand } from './completion/command.ts'
 import { createDashboardCommand } from './dashboard/command.ts'
 import { createDataCommand } from './data/command.ts'
@@ -51,6 +52,7 @@ export function createProgram(dependencies: Dependencies): Command {
     createStatusCommand(dependencies),
     createWhyCommand(dependencies),
     createCompareCommand(),
+    createRefitCommand(),
     createWatchCommand(dependencies),
     createDashboardCommand(dependencies),
     createRolloutCommand(),

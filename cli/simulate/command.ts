@@ -25,6 +25,10 @@ export function createSimulateCommand({ entry, environment, now }: Omit<Dependen
       'repeat each campaign with this many seeds, best five or more, and give the mean and the spread',
       createCountParser(MAX_SEEDS),
     )
+    .option(
+      '--refit',
+      'after the verdict, train again on nearly all samples with the best number of rounds, and save that model',
+    )
     .option('--skip-alone', SKIP_ALONE)
   return addDashboardOptions(command).action(async (folder: string, flags: SimulateFlags) => {
     const { simulateFolder } = await import('./simulate.ts')

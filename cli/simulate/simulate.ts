@@ -39,6 +39,7 @@ import { describeWithheld } from '../run/evaluators.ts'
 import type { RunKeeper } from '../run/keeper.ts'
 import { explainFailedStarts } from './explain-start.ts'
 import { createSimulationKeeper } from './keeper.ts'
+import { formatRefit, validateRefits } from './refit.ts'
 import { listRepeats, type Repeat, type RepeatResult, startRepeats } from './seeds.ts'
 import { formatSummary } from './summary.ts'
 
@@ -48,6 +49,7 @@ export interface SimulateFlags extends DashboardFlags {
   readonly out?: string
   readonly skipAlone?: boolean
   readonly seeds?: number
+  readonly refit?: boolean
 }
 
 interface Options extends SimulateFlags, Pick<Downloader, 'environment' | 'now'> {
@@ -67,6 +69,7 @@ export async function simulateFolder(folder: string, options: Options): Promise<
   ignoreClosedPipe()
   try {
     const own = await prepare(folder, options, stop.signal)
+    if (options.refit) validateRefits(own)
     const prepared = addComparisons(own)
     if (options.out !== undefined) await validateOutDir(options.out)
     const repeats = listRepeats(own, options.seeds)
@@ -177,10 +180,16 @@ async function reportResults(
   if (repeated.length > 0)
     print('\nOnly the verdicts cover all seeds. The other results and the files are those of the first.')
   for (const line of [...formatSummary(runs), ...formatPrivacy(runs, comparisons)]) print(line)
-  for (const [name, verdict] of verdicts) print(formatVerdictSection(verdict, name, getOutputWidth()))
-  for (const line of runs.flatMap(({ round }) => describeWithheld(round))) print(line)
+  for (const [name, verdict] of verdicts) {
+    // The advice to refit has been followed.
+    const shown = flags.refit ? { ...verdict, heldOut: undefined } : verdict
+    print(formatVerdictSection(shown, name, getOutputWidth()))
+  }
+  for (const line of runs.flatMap((run) => [...describeWithheld(run.round), ...formatRefit(run)])) print(line)
   await writeFiles(runs, flags)
-  const failed = runs.filter(({ round }) => round.status?.phase !== 'Completed')
+  const failed = runs
+    .flatMap((run) => [run, run.refit ?? []].flat())
+    .filter(({ round }) => round.status?.phase !== 'Completed')
   const failures = [
     ...failed.map(({ round, events, endedMs }) => formatFailure(round, events, endedMs)),
     ...repeated.flatMap(({ failure }) => failure ?? []),
@@ -208,20 +217,7 @@ async function writeFiles(runs: readonly RunResult[], { csv, plot, out }: Simula
       print('\nNo model was saved. To save it for `tributary predict`, add --out DIRECTORY.')
     return
   }
-  const files = new Map<string, string | Uint8Array>()
-  for (const run of runs) {
-    const { name, round, final } = run
-    const notice = getNotice(run)
-    files.set(`${name}.status.json`, toJson({ notice, ...round.status }))
-    if (final?.testStatus)
-      files.set(`${name}.test.json`, toJson({ notice, ...final.testStatus, anomalies: final.anomalies }))
-    if (!final?.model) continue
-    const model = withNotice(final.model, notice)
-    files.set(`${name}.onnx`, model)
-    for (const line of describeQuantizedForm(model, name)) print(line)
-    const tflite = extractTflite(model)
-    if (tflite) files.set(`${name}.tflite`, tflite)
-  }
+  const files = new Map(runs.flatMap((run) => [...listFiles(run)]))
   await withFileErrors(out, 'write', async () => {
     await mkdir(out, { recursive: true })
     for (const [name, content] of files) await writeFile(join(out, name), content)
@@ -229,9 +225,28 @@ async function writeFiles(runs: readonly RunResult[], { csv, plot, out }: Simula
   print(`\nSaved to ${out}: ${[...files.keys()].join(', ')}`)
 }
 
+/** NAME.test.json always scores NAME.onnx, which is the refit if there is one. */
+function listFiles(run: RunResult): Map<string, string | Uint8Array> {
+  const { name, round, refit } = run
+  const final = refit?.final?.model ? refit.final : run.final
+  const notice = getNotice(run)
+  const files = new Map<string, string | Uint8Array>()
+  files.set(`${name}.status.json`, toJson({ notice, ...round.status }))
+  if (final !== run.final && run.final?.testStatus)
+    files.set(`${name}.before-refit.test.json`, toJson(run.final.testStatus))
+  if (final?.testStatus)
+    files.set(`${name}.test.json`, toJson({ notice, ...final.testStatus, anomalies: final.anomalies }))
+  if (!final?.model) return files
+  const model = withNotice(final.model, notice)
+  files.set(`${name}.onnx`, model)
+  for (const line of describeQuantizedForm(model, name)) print(line)
+  const tflite = extractTflite(model)
+  return tflite ? files.set(`${name}.tflite`, tflite) : files
+}
+
 async function simulateWithProgress(
   prepared: SimulationInput,
-  { entry, out, skipAlone, threads }: Options & { threads: number },
+  { entry, out, skipAlone, threads, refit: refits = false }: Options & { threads: number },
   hooks: Hooks & Pick<SimulationOptions, 'onWarning'>,
   onVerdict: OnVerdict,
 ): Promise<RunResult[]> {
@@ -247,7 +262,8 @@ async function simulateWithProgress(
       onRound: (name, { round }) => replaceLine(`${name}: round ${round}`),
       ...hooks,
       judge: { entry, threads, skipAlone, onVerdict, onProgress: replaceLine },
-      buildsModel: out !== undefined,
+      buildsModel: out !== undefined || refits,
+      refits,
     })
   } catch (error) {
     if (!hooks.signal.aborted) process.stderr.write(lastError)

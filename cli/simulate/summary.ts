@@ -26,8 +26,7 @@ function formatRun(run: RunResult): string[] {
   // A condition may already quote a device's note.
   const notes = run.notes.filter(({ message }) => !results.some((line) => line.includes(message)))
   const warnings = [
-    ...describeDivergence(run),
-    ...groupWarnings(listDeviceProblems(run)),
+    ...listProblems(run),
     ...(skipped ? [`the devices skipped files: ${skipped}`] : []),
     ...groupWarnings(notes),
   ]
@@ -40,6 +39,15 @@ function formatRun(run: RunResult): string[] {
     ...warnings.map((warning) => `  warning: ${warning}`),
   ]
 }
+
+const listProblems = (run: RunResult): string[] => [
+  ...describeDivergence(run),
+  ...groupWarnings(listDeviceProblems(run)),
+]
+
+/** For a campaign whose results are not shown. */
+export const formatProblems = (run: RunResult): string[] =>
+  listProblems(run).map((text) => `  warning: ${text}`)
 
 function describeTestDraw({ hasTestDraw, rounds, final }: RunResult): string[] {
   if (!hasTestDraw || !rounds.some(({ round, test }) => test && round !== final?.round)) return []

@@ -13,12 +13,14 @@ import { chooseTestDataset } from '#local/folder/dataset.ts'
 import { findCampaignModel } from '#local/folder/campaign-model.ts'
 import { isWithheld } from '#local/withheld.ts'
 import { MergeLog } from '#local/merge-log.ts'
+import { buildRefitSpec, REFIT_SUFFIX } from '#insights/refit.ts'
 import type { ShownVerdict } from '#insights/verdict/verdict.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
 import type { FinishedRound } from './engine/simulation-run.ts'
 import { TrainerPool, type TrainerPoolOptions } from './engine/trainer-pool.ts'
 import { isBrief } from './brief-work.ts'
 import { findTestEvaluator, getCandidates, getEvaluators } from './candidates.ts'
+import { chooseName } from './comparisons.ts'
 import { loadDeviceData, buildDevices } from './fleet-data.ts'
 import type { SimulationInput } from './input.ts'
 import { simulateCampaign, type RunResult, type RunPlan } from './engine/engine.ts'
@@ -34,6 +36,8 @@ export interface SimulationOptions extends Pick<
   readonly pool: TrainerPoolOptions
   /** Whether a brief simulation uses only one of the pool's threads. */
   readonly savesThreads?: boolean
+  /** Whether a refit follows each completed campaign. It needs `buildsModel`. */
+  readonly refits?: boolean | undefined
   /** `folder` receives the compiler's output. */
   readonly startCompiler: (folder: string) => ModelCompiler
   readonly onRound: (campaign: string, round: FinishedRound) => void
@@ -70,16 +74,38 @@ export async function simulate(prepared: SimulationInput, options: SimulationOpt
         onRound,
         onMerge: options.judge && merges.add,
       })
-      outcomes.push(pools.dropKnownWarnings(outcome))
       pools.warnAboutTestFiles()
       await judgeRun(outcome, own, merges, options)
       await rm(directory, { recursive: true, force: true })
+      const refit = options.refits ? await simulateRefit({ ...shared, ...own }, outcome) : undefined
+      outcomes.push({ ...pools.dropKnownWarnings(outcome), refit })
     }
     return outcomes
   } finally {
     await pools.close()
     await compiler.close()
   }
+}
+
+/** As on a cluster, the refit starts from the version that the first campaign has published. */
+async function simulateRefit(
+  plan: Omit<RunPlan, 'onRound'> & Pick<SimulationOptions, 'onRound'>,
+  { round: { status = {} }, final }: RunResult,
+): Promise<RunResult | undefined> {
+  if (!final?.model) return undefined
+  const { round, directory } = plan
+  const name = chooseName(round.metadata.name, REFIT_SUFFIX, [])
+  const refit = await simulateCampaign({
+    ...plan,
+    ...(round.spec.publish !== 'Never' && { modelBytes: final.model, isTrained: true }),
+    round: { ...round, metadata: { ...round.metadata, name }, spec: buildRefitSpec(round.spec, status) },
+    onRound: (finished) => plan.onRound(name, finished),
+    // The dashboard and the kept run have the first campaign, whose scores rest on enough samples.
+    onObservation: undefined,
+    onEnd: undefined,
+  })
+  await rm(directory, { recursive: true, force: true })
+  return refit
 }
 
 async function judgeRun(

@@ -50,6 +50,8 @@ export interface RunPlan {
   /** Absent for a Statistics task, like `modelBytes`. */
   readonly model?: Manifest<EdgeModelSpec>
   readonly modelBytes?: Uint8Array
+  /** Whether `modelBytes` are a campaign's result, which has its scales. */
+  readonly isTrained?: boolean
   /** The pool evaluates the test set. It is needed here to rate anomaly scores and to handle a mismatch. */
   readonly test?: TestSet | undefined
   readonly campaign: Pick<CampaignFolder, 'profiles' | 'nodes'>
@@ -98,6 +100,8 @@ export interface RunResult {
   readonly hasTestDraw?: boolean
   /** Absent unless the campaign completed. */
   readonly final?: FinalResult | undefined
+  /** Set if a refit followed the campaign. */
+  readonly refit?: RunResult | undefined
 }
 
 /** The round that the campaign would publish: the last finite one, or with `publish: BestRound` the best. */
@@ -121,7 +125,9 @@ export async function simulateCampaign(plan: RunPlan): Promise<RunResult> {
   const store = new ObjectStore({ clock: eventQueue, newUid: (type, ref) => deriveUid(seed, type, ref) })
   await createObjects(store, plan)
   const uid = deriveUid(seed, federatedRounds, round.metadata)
-  const unlearnt = plan.model && getDataNeedingSurvey(serializeDataSpec(plan.model.spec))
+  const unlearnt = plan.isTrained
+    ? undefined
+    : plan.model && getDataNeedingSurvey(serializeDataSpec(plan.model.spec))
   const quantization = plan.buildsModel && model ? getQuantization(model, plan.model) : undefined
   const secrets = new SimulatedSecrets(uid)
   const tools = { compiler, kernels, clock: eventQueue, logger, createNoiseKey: secrets.createNoiseKey }

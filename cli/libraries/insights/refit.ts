@@ -1,0 +1,50 @@
+// A refit repeats a completed campaign on nearly all samples, with the number of rounds that proved best. Pure.
+import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import { getCampaignType, getRounds } from '#crds/federated-round/spec-access.ts'
+import { MetricName } from '#federation/metrics/settings.ts'
+
+/** Every campaign holds out some samples. */
+export const REFIT_HOLDOUT = 0.01
+
+export const REFIT_SUFFIX = '-refit'
+
+/** Returns why a campaign cannot have a refit, with the remedy. */
+export function findRefitObstacle(spec: FederatedRoundSpec, isAutoencoder: boolean): string | undefined {
+  const { publishes, usesReaders } = getCampaignType(spec)
+  const { holdoutFraction } = spec.evaluation
+  if (!publishes) return 'it trains no model; choose a campaign that does'
+  if (spec.privacy)
+    return 'it has spec.privacy, and a second campaign on the same samples would spend the budget twice; lower evaluation.holdoutFraction instead'
+  if (!usesReaders) return 'its container trainer holds out samples itself; change that in the trainer'
+  if (isAutoencoder)
+    return 'its anomaly threshold is measured on the held-out samples; lower evaluation.holdoutFraction instead'
+  if (holdoutFraction > REFIT_HOLDOUT) return undefined
+  return `its evaluation.holdoutFraction is ${holdoutFraction}, so its model has already seen nearly all samples; use that model`
+}
+
+export function buildRefitSpec(
+  { until, evaluators, ...spec }: FederatedRoundSpec,
+  { best, publishedRound, round }: FederatedRoundStatus,
+): FederatedRoundSpec {
+  const rounds = best?.round ?? publishedRound ?? round ?? getRounds(spec)
+  const { chooseRound: _chooseRound, ...scoring } = { profiles: [], ...evaluators }
+  const { split, metrics } = spec.evaluation
+  const ofUntil = MetricName.exclude(['loss']).safeParse(until?.metric).data
+  return {
+    ...spec,
+    rounds,
+    suspend: false,
+    evaluation: {
+      ...spec.evaluation,
+      holdoutFraction: REFIT_HOLDOUT,
+      // A single group can be a large part of a node's samples.
+      split: split === 'Groups' ? 'Tail' : split,
+      // A test set must score both models with the verdict's metric.
+      ...(ofUntil && { metrics: [...new Set([ofUntil, ...(metrics ?? [])])] }),
+    },
+    ...(evaluators && { evaluators: scoring }),
+    // mustImprove compares until.metric. This patience never ends the campaign.
+    ...(evaluators?.mustImprove && until && { until: { metric: until.metric, patience: rounds } }),
+    publish: spec.publish === 'Never' ? 'Never' : 'OnCompletion',
+  }
+}

@@ -1,0 +1,43 @@
+// Checks that a folder's campaigns can have a refit, and reports its result.
+import { publishesModel } from '#crds/federated-round/spec-access.ts'
+import { findRefitObstacle, REFIT_HOLDOUT } from '#insights/refit.ts'
+import { findCampaignModel } from '#local/folder/campaign-model.ts'
+import { InvalidFolderError } from '#local/folder/errors.ts'
+import type { RunResult } from '#simulation/engine/engine.ts'
+import type { SimulationInput } from '#simulation/input.ts'
+import { countOf } from '#util/text/count.ts'
+import { formatScores } from '../output/scores.ts'
+import { formatProblems } from './summary.ts'
+
+/** Throws InvalidFolderError, before any time is spent. */
+export function validateRefits({ campaign }: SimulationInput): void {
+  const training = campaign.rounds.filter(({ spec }) => publishesModel(spec))
+  const errors = (training.length > 0 ? training : campaign.rounds).flatMap((round) => {
+    const isAutoencoder = findCampaignModel(campaign, round)?.spec.outputs?.[0]?.reconstruct ?? false
+    const obstacle = findRefitObstacle(round.spec, isAutoencoder)
+    return obstacle === undefined
+      ? []
+      : `--refit: ${round.metadata.name} cannot have a refit, because ${obstacle}`
+  })
+  if (errors.length > 0) throw new InvalidFolderError(errors)
+}
+
+/** The refit's own held-out samples are too few for a score, so none is shown. */
+export function formatRefit({ name, final: first, refit }: RunResult): string[] {
+  if (!refit) return []
+  const { final, round } = refit
+  const tested = Object.entries({ 'first campaign': first?.test, refit: final?.test }).flatMap(
+    ([label, metrics]) => (metrics ? `  test set, ${label}: ${formatScores(metrics)}` : []),
+  )
+  const cause =
+    round.status?.phase === 'Completed' ? "It did not beat the first on the evaluators' data" : 'It failed'
+  const result = final?.model
+    ? `It trained ${countOf(final.round, 'round')} on ${100 - 100 * REFIT_HOLDOUT} % of each node's samples. The verdict and the held-out metrics are the first campaign's.`
+    : `${cause}, so the model is that of the first campaign.`
+  return [
+    `\nRefit of ${name}:`,
+    `  ${result}`,
+    ...(final?.model && tested.length === 0 ? ['  Only a test set could score the refit.'] : tested),
+    ...formatProblems(refit),
+  ]
+}
