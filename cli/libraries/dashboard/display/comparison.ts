@@ -49,7 +49,8 @@ const FACTS: Record<string, (campaign: ComparedCampaign) => string> = {
   'Base version': ({ baseVersion }) => (baseVersion ? `v${baseVersion}` : NONE),
   Published: ({ modelVersion }) => modelVersion ?? NONE,
   Started: ({ startedAt }) => (startedAt ? `${startedAt.slice(0, 16).replace('T', ' ')} UTC` : NONE),
-  Rounds: ({ curve, plannedRounds }) => `${formatCount(curve.rounds)} of ${formatCount(plannedRounds)}`,
+  Rounds: ({ curve, plannedRounds, phase }) =>
+    formatCount(curve.rounds) + (phase === 'Completed' ? '' : ` of ${formatCount(plannedRounds)}`),
   Duration: ({ seconds }) => formatDuration(seconds),
   Transferred: ({ bytes }) => formatBytes(bytes),
 }

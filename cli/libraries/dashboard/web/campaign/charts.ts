@@ -18,8 +18,10 @@ function createLineChart(y: ChartSpec['y'], series: Series[]): ChartSpec {
 
 export function createLearningCurve(page: CampaignPage, metric: string): ChartSpec {
   const scored = listMetricPoints(page.curve, toEvaluatorMetric(metric))
+  // With the loss, this chart takes the place of the loss chart.
+  const training = metric === 'loss' ? listPoints(page.curve, (point) => point.trainingLoss) : []
   const model: Series = {
-    label: scored.length > 0 ? 'Held-out samples' : 'Model',
+    label: scored.length + training.length > 0 ? 'Held-out samples' : 'Model',
     style: 0,
     points: listMetricPoints(page.curve, metric),
   }
@@ -35,6 +37,7 @@ export function createLearningCurve(page: CampaignPage, metric: string): ChartSp
     withPoints([
       model,
       { label: 'Evaluators', style: 2, points: scored },
+      { label: 'Training loss', style: 1, points: training },
       { label: 'Best node', style: 7, points: nodes('best') },
       { label: 'Worst node', style: 6, points: nodes('worst') },
       ...createReference(label, readMetric(baseline?.metrics, metric), [model]),

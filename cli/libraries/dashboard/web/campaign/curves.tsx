@@ -64,9 +64,11 @@ export function Curves({ page }: { page: CampaignPage }): ReactNode {
         />
         <Notes notes={[isNoised && ERROR_BARS, covered, describePartial(page), describeOmitted(page)]} />
       </Card>
-      <Card title="Loss">
-        <Chart spec={createLossCurve(page.curve)} empty={hasRounds ? noLoss : NO_ROUND} />
-      </Card>
+      {metric !== 'loss' && (
+        <Card title="Loss">
+          <Chart spec={createLossCurve(page.curve)} empty={hasRounds ? noLoss : NO_ROUND} />
+        </Card>
+      )}
     </Columns>
   )
 }

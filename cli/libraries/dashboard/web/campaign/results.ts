@@ -56,11 +56,11 @@ export function findEvaluation({ campaign, record, curve }: CampaignPage): Evalu
   }
 }
 
-/** The campaign's main metric comes first. */
-export function listMetricNames({ curve, row }: CampaignPage): string[] {
+/** The verdict's metric comes first, or else the campaign's main one. */
+export function listMetricNames({ curve, row, verdict }: CampaignPage): string[] {
   const names = new Set(
     [{ metrics: curve.initial ?? {} }, ...curve.points].flatMap(listRoundMetrics).map(toPlainMetric),
   )
-  const main = toPlainMetric(row.metric?.name ?? '')
+  const main = verdict && names.has(verdict.metric) ? verdict.metric : toPlainMetric(row.metric?.name ?? '')
   return [...names].sort((a, b) => Number(b === main) - Number(a === main) || a.localeCompare(b))
 }

@@ -31,9 +31,7 @@ export function Totals({ page }: { page: CampaignPage }): ReactNode {
     counted && `${counted.partialTotals ? 'At least ' : ''}${formatBytes(counted.totalBytes)} transferred`
   return (
     <Stats>
-      {hasUpdates && (
-        <Fraction label="Round" value={row.round} total={row.rounds} tone={getTone(row.phase)} />
-      )}
+      {hasUpdates && <Rounds page={page} />}
       <Fraction
         label={hasUpdates ? 'Updates' : 'Nodes that responded'}
         value={updates?.received}
@@ -47,6 +45,15 @@ export function Totals({ page }: { page: CampaignPage }): ReactNode {
       {needsModel && <Version page={page} />}
     </Stats>
   )
+}
+
+/** A part of a whole would look like work in progress. */
+function Rounds({ page: { row } }: { page: CampaignPage }): ReactNode {
+  const { round, rounds, phase } = row
+  if (phase !== 'Completed')
+    return <Fraction label="Round" value={round} total={rounds} tone={getTone(phase)} />
+  const note = round < rounds && `Ended early; the limit was ${formatCount(rounds)}`
+  return <Stat label="Rounds" value={formatCount(round)} note={note} />
 }
 
 const LOCAL_TIME = { weekday: 'short', hour: 'numeric', minute: '2-digit', timeZoneName: 'short' } as const

@@ -128,12 +128,15 @@ const COLUMNS: Column<CampaignRow>[] = [
   { title: 'Phase', cell: ({ phase }) => <State state={phase} /> },
   {
     title: 'Round',
-    cell: ({ round, rounds, phase }) => (
-      <>
-        {formatCount(round)} <span className="muted">of {formatCount(rounds)}</span>
-        <Meter value={round} total={rounds} tone={getTone(phase)} />
-      </>
-    ),
+    cell: ({ round, rounds, phase }) =>
+      phase === 'Completed' ? (
+        formatCount(round)
+      ) : (
+        <>
+          {formatCount(round)} <span className="muted">of {formatCount(rounds)}</span>
+          <Meter value={round} total={rounds} tone={getTone(phase)} />
+        </>
+      ),
   },
   {
     title: 'Updates',

@@ -59,7 +59,7 @@ function Connection({ session: { document, problem } }: { session: Live<Session>
   if (problem) return <State state="Offline" tone="bad" />
   if (!document) return <State state="Connecting" />
   const isStale = document.notices.some(({ type }) => type === 'Stale')
-  return isStale ? <State state="Stale" tone="warn" /> : <State state="Live" tone="good" />
+  return isStale ? <State state="Stale" tone="warn" /> : <State state="Connected" />
 }
 
 function ThemeButton(): ReactNode {
