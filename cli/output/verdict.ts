@@ -17,13 +17,13 @@ export function formatVerdict(
   campaign: string | undefined,
   width: number,
 ): { sentence: string[]; table: string[]; details: string[][] } {
-  const { sentence, caption, columns, rows, nextStep = [], notes } = describeVerdict(verdict)
+  const { sentence, caption, columns, rows, nextSteps, notes } = describeVerdict(verdict)
   const wrapAll = (texts: readonly string[]): string[] => texts.flatMap((text) => wrap(sanitize(text), width))
   const lines = rows.map(({ cells }) => columns.map(({ key }) => sanitize(cells[key])))
   const table = fitTable([columns.map(({ title }) => title), ...lines], width)
   return {
     sentence: wrapAll([campaign === undefined ? sentence : `${campaign}: ${sentence}`]),
-    table: columns.length > 1 ? [...wrapAll([`${caption}:`]), ...table, ...wrapAll([nextStep].flat())] : [],
+    table: columns.length > 1 ? [...wrapAll([`${caption}:`]), ...table, ...wrapAll(nextSteps)] : [],
     details: columns.length > 1 ? [...listInputs(verdict), ...notes].map((text) => wrapAll([text])) : [],
   }
 }

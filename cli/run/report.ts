@@ -4,6 +4,9 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { withFileErrors } from '#util/files/bounded.ts'
 import { qualifiedName } from '#federation/model-name.ts'
+import { summarizeCampaign } from '#insights/verdict/from-campaign.ts'
+import type { EdgeModelResource } from '#operator/runtime/custom-resources.ts'
+import { formatMetricValue } from '#crds/federated-round/privacy-status.ts'
 import { events } from '#operator/kube/resources.ts'
 import { formatFailure, summarizeFailure } from '../output/failure.ts'
 import { formatTable } from '../output/table.ts'
@@ -57,7 +60,7 @@ async function endCompleted(
   const { folder, runtime, serve, signal } = context
   printTrainerFailures(campaign, context)
   if (folder.models.length > 0)
-    printDetail(context, `\n${formatTable(campaign.caches.models.list(), runtime.clock.now())}`)
+    printDetail(context, `\n${formatTable(listModels(campaign), runtime.clock.now())}`)
   const allServeLatest = await printTestResults(campaign, { ...context, entry: runtime.entry })
   const serving = serve ? listAddresses(campaign, context) : []
   await printVerdicts(campaign, context, { facts: [...serving, ...saved] })
@@ -69,6 +72,24 @@ async function endCompleted(
   using _retrainings = showRetrainings(campaign.caches, context.print)
   if (serve && !signal.aborted) await once(signal, 'abort')
   return allServeLatest
+}
+
+/** An EdgeModel's status prefers the accuracy, which a constant may reach. A run shows the verdict's metric instead. */
+function listModels({ caches }: LocalCampaign): EdgeModelResource[] {
+  return caches.models.list().map((model) => {
+    const [campaign] = caches.campaigns.list(
+      ({ spec, status }) =>
+        spec.modelRef?.name === model.metadata.name && status?.modelVersion === model.status?.latestVersion,
+    )
+    const { metric: metricName, overall, scoredOn } = { ...(campaign && summarizeCampaign({ campaign })) }
+    const isOther =
+      scoredOn === 'HeldOut' && model.status?.metricName === 'accuracy' && metricName !== 'accuracy'
+    if (!isOther || overall?.federated === undefined) return model
+    return {
+      ...model,
+      status: { ...model.status, metricName, metric: formatMetricValue(overall.federated, undefined) },
+    }
+  })
 }
 
 /** A screen has omitted `others` and the warnings so far, and shows them with the verdicts. */

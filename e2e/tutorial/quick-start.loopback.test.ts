@@ -36,5 +36,7 @@ it("is more accurate on other nodes' pumps than the nodes alone", async () => {
     generatePumps(node).replace(index ? /.*\n/ : '', ''),
   )
   await writeFile(path.join(folder, 'test.csv'), others.join(''))
-  expect(await runCommand('tributary simulate .', folder)).toContain('Federating helped on the test set')
+  expect(await runCommand('tributary simulate .', folder)).toMatch(
+    /On the test set, .* is better than a node's own/,
+  )
 })

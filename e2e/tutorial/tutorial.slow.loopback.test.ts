@@ -97,7 +97,7 @@ describe('docs/tutorial.md', { timeout: 10 * 60_000 }, () => {
     const output = await followPage()
 
     const shown = [...PAGE.matchAll(/^```text\n(.*?)^```$/gms)].flatMap(([, block = '']) => block.split('\n'))
-    expect(shown.join('\n')).toContain('Federating helped')
+    expect(shown.join('\n')).toContain('Federating made no clear difference')
     for (const line of shown) expect(mask(output)).toContain(mask(line.replace(/…$/, '')))
     for (const result of [
       '"data":["ok","worn"]',

@@ -122,7 +122,9 @@ function describeLocal({ run, verdict }: LocalDetails): object {
 /** Only the overall scores, because an export names no node. */
 function listVerdict({ verdict }: LocalDetails): Values {
   const { baseline, start, alone, federated, overAlone } = verdict?.overall ?? {}
-  const scores = { baseline, start, alone, federated, margin: overAlone?.margin }
+  const { own } = { ...verdict }
+  const onOwnData = { ownAlone: own?.alone, ownFederated: own?.federated, ownMargin: own?.overAlone?.margin }
+  const scores = { baseline, start, alone, federated, margin: overAlone?.margin, ...onOwnData }
   return Object.fromEntries(Object.entries(scores).map(([name, value]) => [`${OWN}verdict/${name}`, value]))
 }
 

@@ -233,7 +233,7 @@ describe('the campaign page', () => {
 
 describe('kept runs', () => {
   const SCORES =
-    'Federating helped overall (accuracy is 88.0 % federated and 82.0 % alone on 3 of 5 eligible nodes), but hurt west. Baseline 60.0 % Most frequent class in training Starting version 45.0 % Before round 1 Each node alone 82.0 % Same number of steps Federated 88.0 %'
+    "Federating helped on the nodes' own data (accuracy is 88.0 % federated and 82.0 % alone on 3 of 5 eligible nodes), but it hurt west. Baseline 60.0 % Most frequent class in training Starting version 45.0 % Before round 1 Each node alone 82.0 % Same number of steps Federated 88.0 %"
   const CUT_OFF = 'churn@1 is cut off at the arrows. It reaches 4,000,000.'
   let runs: Awaited<ReturnType<typeof readRuns>>
 

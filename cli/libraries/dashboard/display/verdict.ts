@@ -39,13 +39,15 @@ export interface VerdictView {
 }
 
 export function createVerdictView(verdict: FederationVerdict): VerdictView {
-  const { sentence, caption, columns, rows, nextStep = [], notes } = describeVerdict(verdict)
-  const { nodes } = verdict.seeds ?? verdict
+  const { sentence, caption, columns, rows, nextSteps, notes } = describeVerdict(verdict)
+  const { nodes, own } = verdict.seeds ?? verdict
+  // The large figures are those of the first sentence.
+  const isOwn = own?.overAlone !== undefined
   const lines = rows.map((row) => row.scores)
   const shown = COLUMNS.flatMap((key) => columns.filter((column) => column.key === key))
   const scores = listScoreLabels(verdict).flatMap(([kind, label, note]) => {
-    const value = rows.at(-1)?.cells[kind]
-    return value ? { kind, label, value, note } : []
+    const value = rows.at(isOwn ? -2 : -1)?.cells[kind]
+    return value ? { kind, label, value, note: isOwn ? `${note}, on the nodes' own data` : note } : []
   })
   return {
     title: verdict.notCompared ? 'Result' : 'Did federating help?',
@@ -54,12 +56,12 @@ export function createVerdictView(verdict: FederationVerdict): VerdictView {
     scores,
     header: shown.map(({ title }) => capitalize(title)),
     rows: (nodes.length > 0 ? rows : []).map(({ cells, effect }, index) => ({
-      name: index === nodes.length ? capitalize(cells.node) : cells.node,
+      name: index >= nodes.length ? capitalize(cells.node) : cells.node,
       cells: shown.map(({ key }) => cells[key]),
       badge: nodes[index]?.skipped ? BADGES.Skipped : effect && BADGES[effect],
       shapes: plotScores(lines[index] ?? {}, lines, verdict.better),
     })),
-    notes: [nextStep, notes].flat(),
+    notes: [...nextSteps, ...notes],
   }
 }
 

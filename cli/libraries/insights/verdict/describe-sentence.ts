@@ -1,10 +1,11 @@
 // Makes the sentences with which a verdict begins. Pure.
 import { appendCoverage, type Coverage } from '#crds/common/coverage.ts'
 import { formatList } from '#util/text/shorten.ts'
+import { describeAlarms } from './alarms.ts'
 import { describeDecisions } from './describe-evaluators.ts'
-import { findEffect, sortNodes } from './effects.ts'
+import { type Effect, findEffect, hasOwnScores, sortNodes } from './effects.ts'
 import { formatResult, formatScore, MAX_NAMES, SAMPLES } from './format.ts'
-import type { NotCompared, ShownVerdict } from './verdict.ts'
+import type { NotCompared, Scores, ShownVerdict } from './verdict.ts'
 
 const BASELINES: Readonly<Record<string, string>> = {
   MostFrequentClass: 'most frequent class',
@@ -27,6 +28,20 @@ const NOT_COMPARED: Readonly<Record<NotCompared, string>> = {
   Failed: 'the comparison with training alone failed',
 }
 
+const CLAIMS = {
+  Helped: 'federating helped',
+  Hurt: 'federating hurt',
+  Noise: 'federating made no clear difference',
+  Unknown: 'there are too few independent samples to tell whether federating helped',
+}
+
+const COMPARISONS = {
+  Helped: 'better than',
+  Hurt: 'worse than',
+  Noise: 'not clearly different from',
+  Unknown: 'not clearly different from',
+}
+
 export const formatBaselineType = (type: string): string =>
   Object.hasOwn(BASELINES, type) ? (BASELINES[type] ?? type) : type
 
@@ -40,8 +55,9 @@ export function describeBaseline({ baselineType = '', notCompared }: ShownVerdic
 
 export function describeOutcome(verdict: ShownVerdict): string {
   const { notCompared, evaluators } = verdict
-  const result = notCompared ? describeResult(verdict, notCompared) : describeComparison(verdict)
-  return [`${result}.`, ...describeDecisions(evaluators)].join(' ')
+  const results = notCompared ? [describeResult(verdict, notCompared)] : describeComparison(verdict)
+  const sentences = results.map((text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`)
+  return [...sentences, ...describeAlarms(verdict), ...describeDecisions(evaluators)].join(' ')
 }
 
 const describeMean = ({ seeds }: ShownVerdict): string =>
@@ -55,62 +71,87 @@ function describeResult(verdict: ShownVerdict, reason: NotCompared): string {
     verdict.coverage,
   )
   // A baseline that knows the scored labels can beat a useful model, for example if the labels have a trend.
-  const shortfall = verdict.baselineType === 'NoChange' ? describeShortfall(verdict) : undefined
-  const against = baseline === undefined ? '' : `, ${shortfall ?? 'against'} ${nameBaseline(verdict)}`
+  const shortfall =
+    verdict.baselineType === 'NoChange' ? describeShortfall(verdict, verdict.overall) : undefined
+  const against =
+    baseline === undefined ? '' : `, ${shortfall ?? 'against'} ${nameBaseline(verdict, verdict.overall)}`
   const scope = verdict.scoredOn === 'Evaluators' ? ` on ${SAMPLES.Evaluators}` : ''
   return `${result}${scope}${describeMean(verdict)}${against}; ${NOT_COMPARED[reason]}`
 }
 
 /** Returns undefined if the model beats the baseline, or if that is not known. */
-function describeShortfall(verdict: ShownVerdict): string | undefined {
-  const { federated, baseline, overBaseline } = verdict.overall
+function describeShortfall(verdict: ShownVerdict, scores: Scores): string | undefined {
+  const { federated, baseline, overBaseline } = scores
   if (federated === undefined || baseline === undefined || !verdict.better) return undefined
   if (verdict.better === 'Higher' ? federated <= baseline : federated >= baseline) return 'no better than'
   return findEffect(overBaseline, verdict) === 'Noise' ? 'not clearly better than' : undefined
 }
 
-function nameBaseline(verdict: ShownVerdict): string {
-  return `the baseline (${describeBaseline(verdict)}, ${formatScore(verdict, verdict.overall.baseline)})`
+function nameBaseline(verdict: ShownVerdict, { baseline }: Scores): string {
+  return `the baseline (${describeBaseline(verdict)}, ${formatScore(verdict, baseline)})`
 }
 
-/** A model that does not beat the baseline is of no use, so that fact comes before any praise. */
-function describeComparison(verdict: ShownVerdict): string {
-  const { federated, alone } = verdict.overall
+/** A participant asks about its own data. A lone model is bound to lose on a test set with the cases of other nodes. */
+function describeComparison(verdict: ShownVerdict): string[] {
+  const { scoredOn, overall, own } = verdict
+  if (scoredOn !== 'TestSet') return [describeOwnData(verdict, overall)]
+  return [
+    own?.overAlone ? describeOwnData(verdict, own) : describeUnpooled(verdict),
+    describeTestSet(verdict),
+  ]
+}
+
+function describeScores(verdict: ShownVerdict, { federated, alone }: Scores): string {
   const metric = verdict.isReconstruction ? `the reconstruction's ${verdict.metric}` : verdict.metric
-  const scores = `${metric} is ${formatScore(verdict, federated)} federated and ${formatScore(verdict, alone)} alone`
-  const effect = describeEffect(
-    verdict,
-    appendCoverage(scores, countCompared(verdict)) + describeMean(verdict),
-  )
-  const shortfall = describeShortfall(verdict)
-  if (shortfall === undefined) return effect.charAt(0).toUpperCase() + effect.slice(1)
-  return `The federated model is ${shortfall} ${nameBaseline(verdict)}; compared with training alone, ${effect}`
+  return `${metric} is ${formatScore(verdict, federated)} federated and ${formatScore(verdict, alone)} alone`
 }
 
-/** A test set belongs to no node, but held-out samples come only from the nodes that also trained alone. */
-function countCompared({ scoredOn, nodes, omittedNodes = 0 }: ShownVerdict): Coverage {
-  const compared = nodes.filter(({ skipped, isWorst }) => !skipped && !isWorst).length
-  const eligible = nodes.length + omittedNodes
-  return scoredOn !== 'TestSet' && compared < eligible ? { nodes: compared, eligible } : undefined
+/**
+ * A model that does not beat the baseline is of no use, so that fact comes before any praise. The scores come before the
+ * exceptions, so that nobody takes them for those of a named node.
+ */
+function describeOwnData(verdict: ShownVerdict, pooled: Scores): string {
+  const effect = findEffect(pooled.overAlone, verdict) ?? 'Unknown'
+  const scores =
+    appendCoverage(describeScores(verdict, pooled), countCompared(verdict)) + describeMean(verdict)
+  const shortfall = describeShortfall(verdict, pooled)
+  const warning = shortfall && `the federated model is ${shortfall} ${nameBaseline(verdict, pooled)}; `
+  const claim = `${warning ? `${warning}compared with training alone, ` : ''}${CLAIMS[effect]} on the nodes' own data`
+  const exceptions = listExceptions(verdict, effect)
+  if (exceptions === '') return `${claim}: ${scores}`
+  const conjunction = effect === 'Hurt' && sortNodes(verdict).helped.length === 0 ? 'and' : 'but'
+  return `${claim} (${scores}), ${conjunction} it ${exceptions}`
 }
 
-/** The scores come before the exceptions, so that nobody takes them for those of a named node. */
-function describeEffect(verdict: ShownVerdict, scores: string): string {
-  const effect = findEffect(verdict.overall.overAlone, verdict) ?? 'Unknown'
-  const overall = {
-    Helped: 'federating helped',
-    Hurt: 'federating hurt',
-    Noise: 'federating made no clear difference',
-    Unknown: 'there are too few independent samples to tell whether federating helped',
-  }[effect]
+function listExceptions(verdict: ShownVerdict, overall?: Effect): string {
   const { helped, hurt, doubtful } = sortNodes(verdict)
-  const named = { helped: effect === 'Helped' ? [] : helped, hurt, 'may have hurt': doubtful }
-  const exceptions = Object.entries(named).flatMap(([verb, names]) =>
-    names.length > 0 ? `${verb} ${formatList(names, MAX_NAMES)}` : [],
-  )
-  const scope = verdict.scoredOn === 'TestSet' ? ' on the test set' : ''
-  if (exceptions.length === 0) return `${overall}${scope}: ${scores}`
-  const conjunction = effect === 'Hurt' && helped.length === 0 ? 'and' : 'but'
-  const subject = effect === 'Unknown' ? 'it ' : ''
-  return `${overall}${scope || ' overall'} (${scores}), ${conjunction} ${subject}${exceptions.join(' and ')}`
+  const named = { helped: overall === 'Helped' ? [] : helped, hurt, 'may have hurt': doubtful }
+  return Object.entries(named)
+    .flatMap(([verb, names]) => (names.length > 0 ? `${verb} ${formatList(names, MAX_NAMES)}` : []))
+    .join(' and ')
+}
+
+/** Under `privacy`, a stored verdict has no scores on the nodes' data. One of 0.5.0 has only those of single nodes. */
+function describeUnpooled(verdict: ShownVerdict): string {
+  if (!hasOwnScores(verdict))
+    return "these results do not show whether federating helped on the nodes' own data"
+  return `on their own data, federating ${listExceptions(verdict) || 'made no clear difference for any node'}`
+}
+
+function describeTestSet(verdict: ShownVerdict): string {
+  const { overall } = verdict
+  const effect = COMPARISONS[findEffect(overall.overAlone, verdict) ?? 'Unknown']
+  const shortfall = describeShortfall(verdict, overall)
+  const warning = shortfall ? `${shortfall} ${nameBaseline(verdict, overall)}, and it is ` : ''
+  return `on the test set, which includes conditions that a node never saw, the federated model is ${warning}${effect} a node's own: ${describeScores(verdict, overall)}${describeMean(verdict)}`
+}
+
+/** Held-out samples come only from the nodes that also trained alone, and that have enough of them. */
+function countCompared(verdict: ShownVerdict): Coverage {
+  const { scoredOn, nodes, omittedNodes = 0 } = verdict
+  const compared = nodes.filter(
+    ({ skipped, isWorst, own }) => !skipped && !isWorst && (scoredOn !== 'TestSet' || own?.samples),
+  ).length
+  const eligible = nodes.length + omittedNodes
+  return compared < eligible ? { nodes: compared, eligible } : undefined
 }

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { findAlarms } from './alarms.ts'
 import { describeVerdict } from './describe.ts'
 import { FederationVerdict, type NodeScores, type Scores, type ShownVerdict } from './verdict.ts'
 
@@ -42,43 +43,49 @@ describe('the sentence', () => {
   it.each<[ShownVerdict, string]>([
     [
       verdict(scores(0.8, 0.03), partial),
-      'Federating helped: accuracy is 90.0 % federated and 80.0 % alone on 1 of 3 eligible nodes.',
+      "Federating helped on the nodes' own data: accuracy is 90.0 % federated and 80.0 % alone on 1 of 3 eligible nodes.",
     ],
     [
       verdict(scores(0.8, 0.03), { ...mixed, scoredOn: 'TestSet' }),
-      'Federating helped on the test set: accuracy is 90.0 % federated and 80.0 % alone.',
+      "These results do not show whether federating helped on the nodes' own data. On the test set, which includes conditions that a node never saw, the federated model is better than a node's own: accuracy is 90.0 % federated and 80.0 % alone.",
     ],
     [
       verdict({ federated: 0.9 }, { notCompared: 'Cluster', coverage: { nodes: 6, eligible: 8 } }),
       'The model has accuracy 90.0 % on 6 of 8 eligible nodes; on a cluster, no node trains alone for comparison.',
     ],
-    [verdict(scores(0.8, 0.03)), 'Federating helped: accuracy is 90.0 % federated and 80.0 % alone.'],
-    [verdict(scores(0.95, 0.03)), 'Federating hurt: accuracy is 90.0 % federated and 95.0 % alone.'],
+    [
+      verdict(scores(0.8, 0.03)),
+      "Federating helped on the nodes' own data: accuracy is 90.0 % federated and 80.0 % alone.",
+    ],
+    [
+      verdict(scores(0.95, 0.03)),
+      "Federating hurt on the nodes' own data: accuracy is 90.0 % federated and 95.0 % alone.",
+    ],
     [
       verdict(scores(0.88, 0.03)),
-      'Federating made no clear difference: accuracy is 90.0 % federated and 88.0 % alone.',
+      "Federating made no clear difference on the nodes' own data: accuracy is 90.0 % federated and 88.0 % alone.",
     ],
     [
       verdict(scores(0.8, 0.03), mixed),
-      'Federating helped overall (accuracy is 90.0 % federated and 80.0 % alone), but hurt south.',
+      "Federating helped on the nodes' own data (accuracy is 90.0 % federated and 80.0 % alone), but it hurt south.",
     ],
     [
       verdict(scores(0.88, 0.03), mixed),
-      'Federating made no clear difference overall (accuracy is 90.0 % federated and 88.0 % alone), but helped north and hurt south.',
+      "Federating made no clear difference on the nodes' own data (accuracy is 90.0 % federated and 88.0 % alone), but it helped north and hurt south.",
     ],
     [
       verdict(scores(0.5, undefined)),
-      'There are too few independent samples to tell whether federating helped: accuracy is 90.0 % federated and 50.0 % alone.',
+      "There are too few independent samples to tell whether federating helped on the nodes' own data: accuracy is 90.0 % federated and 50.0 % alone.",
     ],
     [
       verdict(scores(0.8, 0.03, { baseline: 0.89, overBaseline: { value: 0.01, margin: 0.02 } }), {
         baselineType: 'NoChange',
       }),
-      'The federated model is not clearly better than the baseline (no change, 89.0 %); compared with training alone, federating helped: accuracy is 90.0 % federated and 80.0 % alone.',
+      "The federated model is not clearly better than the baseline (no change, 89.0 %); compared with training alone, federating helped on the nodes' own data: accuracy is 90.0 % federated and 80.0 % alone.",
     ],
     [
       verdict(scores(1.2, 0.1, { baseline: 2, overBaseline: { value: -1.1, margin: 0.1 } }), error),
-      'Federating helped: rootMeanSquaredError is 0.900 federated and 1.200 alone.',
+      "Federating helped on the nodes' own data: rootMeanSquaredError is 0.900 federated and 1.200 alone.",
     ],
     [
       verdict({ baseline: 0.5, federated: 0.9 }, { ...error, notCompared: 'Cluster' }),
@@ -115,21 +122,22 @@ describe('beside a test set', () => {
   )
 
   it('judges each node on its own samples, and names the setting to try', () => {
-    const { sentence, rows, nextStep, notes } = describeVerdict(facts)
+    const { sentence, rows, nextSteps, notes } = describeVerdict({ ...facts, own: scores(0.96, 0.03) })
     expect(sentence).toBe(
-      'Federating helped on the test set (accuracy is 90.0 % federated and 60.0 % alone), but hurt north and may have hurt south.',
+      "Federating hurt on the nodes' own data (accuracy is 90.0 % federated and 96.0 % alone on 2 of 3 eligible nodes), and it hurt north and may have hurt south. On the test set, which includes conditions that a node never saw, the federated model is better than a node's own: accuracy is 90.0 % federated and 60.0 % alone.",
     )
     expect(rows.map(({ cells }) => [cells.node, cells.alone, cells.effect].join('|'))).toEqual([
       'north|97.0 %|hurt',
       'south|95.0 %|too few',
       'west||',
+      'overall|96.0 %|hurt',
       'test set|60.0 %|helped',
     ])
-    expect(nextStep).toMatch(/^Next: for north, set personalization: { type: Ditto/)
-    expect(describeVerdict({ ...facts, nodes: facts.nodes.slice(1) }).nextStep).toMatch(
+    expect(nextSteps[0]).toMatch(/^Next: for north, set personalization: { type: Ditto/)
+    expect(describeVerdict({ ...facts, nodes: facts.nodes.slice(1) }).nextSteps[0]).toMatch(
       /^Next: raise evaluation.holdoutFraction to be sure about south\. If the loss stays, set /,
     )
-    expect(describeVerdict({ ...facts, isPersonal: true }).nextStep).toContain(
+    expect(describeVerdict({ ...facts, isPersonal: true }).nextSteps[0]).toContain(
       'lower personalization.ditto.lambda',
     )
     expect(notes.slice(2)).toEqual([
@@ -138,11 +146,46 @@ describe('beside a test set', () => {
     ])
   })
 
-  it('says so if a stored verdict has only scores on the test set', () => {
-    const { rows, nextStep, notes } = describeVerdict(onTestSet(node('north', 0.6)))
-    expect([...rows.map(({ effect }) => effect), nextStep]).toEqual([undefined, 'Helped', undefined])
-    expect(notes).toContainEqual(expect.stringMatching(/^All rows are on the test set/))
+  it('begins with the nodes also if a stored verdict has no pooled scores', () => {
+    expect(describeVerdict(facts).sentence).toMatch(
+      /^On their own data, federating hurt north and may have hurt south\. On the test set/,
+    )
   })
+
+  it('says so if a stored verdict has only scores on the test set', () => {
+    const { rows, nextSteps, notes } = describeVerdict(onTestSet(node('north', 0.6)))
+    expect([...rows.map(({ effect }) => effect), ...nextSteps]).toEqual([undefined, 'Helped'])
+    expect(notes).toContainEqual(expect.stringMatching(/^All rows of the table are on the test set/))
+  })
+})
+
+describe('a rare class', () => {
+  const confusion = (found: number, wrong: number, cases = 10) => [
+    { label: 'ok', predicted: [200 - wrong, wrong] },
+    { label: 'fail', predicted: [cases - found, found] },
+  ]
+  it.each<[Partial<ShownVerdict>, string]>([
+    [
+      { alarms: findAlarms(confusion(5, 60)) },
+      `alone. On the nodes' held-out samples, the model finds 5 of 10 in the rare class "fail", and 60 of its 65 alarms are false.`,
+    ],
+    [
+      { explanation: { confusion: confusion(0, 0) } },
+      'alone. On the test set, the model finds 0 of 10 in the rare class "fail", and it raises no alarm.',
+    ],
+    [{ alarms: findAlarms(confusion(50, 9, 60)) }, '80.0 % alone.'],
+  ])('has its false alarms counted (%#)', (facts, end) => {
+    expect(describeVerdict(verdict(scores(0.8, 0.03), facts)).sentence.slice(-end.length)).toBe(end)
+  })
+})
+
+it.each<[ShownVerdict['heldOut'], RegExp]>([
+  [{ share: 0.2, isNewest: true, canRefit: true }, /^The model has not learned the newest 20 % .* Next: /],
+  [{ share: 0.2, isNewest: true, canRefit: false }, /^The model has not learned up to .* held out\.$/],
+  [{ share: 0.2, isNewest: false, canRefit: true }, /^$/],
+  [{ share: 0.01, isNewest: true, canRefit: false }, /^Only 1 % .* Judge a refit by its first campaign/],
+])('says what the held-out samples %j mean for the model', (heldOut, text) => {
+  expect(describeVerdict(verdict(scores(0.8, 0.03), { heldOut })).nextSteps.join()).toMatch(text)
 })
 
 describe('the table', () => {

@@ -1,5 +1,6 @@
 // Makes the sentence and the table of a verdict, for the terminal, the dashboard and the report. Pure.
 import { formatList } from '#util/text/shorten.ts'
+import { REFIT_HOLDOUT } from '../refit.ts'
 import { listEvaluatorNotes } from './describe-evaluators.ts'
 import { describeBaseline, describeOutcome } from './describe-sentence.ts'
 import { type Effect, findEffect, hasOwnScores, lacksOwnScores, listNodeRows, sortNodes } from './effects.ts'
@@ -14,14 +15,14 @@ export interface VerdictText {
   readonly caption: string
   /** Columns without any value are omitted. The first holds names, and the others are best aligned right. */
   readonly columns: readonly { readonly key: ColumnKey; readonly title: string }[]
-  /** The nodes, then the overall scores. A cell without a value is empty. */
+  /** The nodes, then their overall scores, then those on a test set. A cell without a value is empty. */
   readonly rows: readonly {
     readonly cells: Record<ColumnKey, string>
     readonly effect: Effect | undefined
     readonly scores: Scores
   }[]
-  /** Set if a node may be better off alone. */
-  readonly nextStep: string | undefined
+  /** For a node that may be better off alone, and for samples that the model has not learned. */
+  readonly nextSteps: readonly string[]
   /** How to read the table, and what it leaves out. */
   readonly notes: readonly string[]
 }
@@ -58,12 +59,13 @@ const REMEDIES = {
 }
 
 export function describeVerdict(stored: ShownVerdict): VerdictText {
-  const { overall, nodes } = stored.seeds ?? stored
-  const verdict = { ...stored, overall, nodes }
+  const { overall, own, nodes } = stored.seeds ?? stored
+  const verdict = { ...stored, overall, own, nodes }
   const { metric, better, scoredOn, notCompared } = verdict
   const direction = better ? ` (${better.toLowerCase()} is better)` : ''
   const last = { ...overall, name: hasOwnScores(verdict) ? 'test set' : 'overall' }
-  const rows = [...listNodeRows(verdict), last].map((scores) => {
+  const pooled = own ? [{ ...own, name: 'overall' }] : []
+  const rows = [...listNodeRows(verdict), ...pooled, last].map((scores) => {
     const effect =
       scores === last || !lacksOwnScores(verdict) ? findEffect(scores.overAlone, verdict) : undefined
     return { cells: formatCells(verdict, scores, effect), effect, scores }
@@ -77,7 +79,7 @@ export function describeVerdict(stored: ShownVerdict): VerdictText {
       title: key === 'federated' && notCompared === 'NoTraining' ? 'model' : key,
     })),
     rows,
-    nextStep: describeRemedy(verdict),
+    nextSteps: [describeRemedy(verdict), describeHeldOut(verdict)].filter((step) => step !== undefined),
     notes: listNotes(verdict),
   }
 }
@@ -136,7 +138,7 @@ function describeLeftOut(verdict: ShownVerdict): string | false {
     ...nodes.flatMap(({ name, isWorst }) => (isWorst ? `${name} (listed because it scored worst)` : [])),
     ...(omittedNodes > 0 ? [`${omittedNodes} more (at most ${nodes.length} train alone)`] : []),
   ]
-  const row = hasOwnScores(verdict) ? 'the last row' : 'overall'
+  const row = hasOwnScores(verdict) ? 'the overall scores' : 'overall'
   return leftOut.length > 0 && `Nodes left out of ${row}: ${leftOut.join('; ')}.`
 }
 
@@ -167,6 +169,18 @@ function describeRemedy(verdict: ShownVerdict): string | undefined {
   return `Next: raise evaluation.holdoutFraction to be sure about ${formatList(doubtful, MAX_NAMES)}. If the loss stays, ${setting}.`
 }
 
+function describeHeldOut({ heldOut }: ShownVerdict): string | undefined {
+  if (!heldOut) return undefined
+  const share = `${Number((100 * heldOut.share).toPrecision(3))} % of each node's samples`
+  if (heldOut.share <= REFIT_HOLDOUT)
+    return `Only ${share} are held out, so scores on them can be far off. Judge a refit by its first campaign, or by a test set.`
+  if (!heldOut.isNewest) return undefined
+  const newest = `the newest ${share} (without times, the last), which were held out`
+  // A Rows guarantee holds out a fixed number, which is a smaller share of a large node.
+  if (!heldOut.canRefit) return `The model has not learned up to ${newest}.`
+  return `The model has not learned ${newest}. Next: train on them too, with \`tributary simulate --refit\` or \`tributary refit\`.`
+}
+
 function listSeedNotes(verdict: ShownVerdict): (string | false)[] {
   if (!verdict.seeds) return []
   const { spread, failed, count } = verdict.seeds
@@ -177,7 +191,8 @@ function listSeedNotes(verdict: ShownVerdict): (string | false)[] {
     spread[key] === undefined ? [] : `${formatValue(verdict, spread[key], spread[key])} ${key}`,
   )
   return [
-    parts.length > 0 && `The standard deviation between the seeds is ${parts.join(' and ')}.`,
+    parts.length > 0 &&
+      `The standard deviation between the seeds is ${parts.join(' and ')}${verdict.own ? ' on the test set' : ''}.`,
     partial.length > 0 && `Some nodes have a score with fewer of the seeds: ${partial.join(', ')}.`,
     failed > 0 && `The means leave out ${failed} more of the seeds, which gave no comparable result.`,
   ]
@@ -186,8 +201,7 @@ function listSeedNotes(verdict: ShownVerdict): (string | false)[] {
 function listTestSetNotes(verdict: ShownVerdict): (string | false)[] {
   const { nodes, scoredOn } = verdict
   if (scoredOn !== 'TestSet' || nodes.length === 0) return []
-  if (!hasOwnScores(verdict))
-    return ["All rows are on the test set, so they do not show the effect on a node's own data."]
+  if (!hasOwnScores(verdict)) return ['All rows of the table are on the test set.']
   const compared = nodes.filter(({ skipped }) => !skipped)
   const alone = compared
     .filter(({ isWorst }) => !isWorst)

@@ -1,4 +1,5 @@
 // The form of a verdict that needs only a campaign's status or record: the baseline, the starting version and the result.
+import { COPY_OF_LABEL } from '#crds/common/names.ts'
 import { getMetricDirection } from '#crds/federated-round/metric-direction.ts'
 import { getCampaignType, getTrees } from '#crds/federated-round/spec-access.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
@@ -7,10 +8,15 @@ import { sum } from '#util/sum.ts'
 import type { CampaignSource } from '../campaign-source.ts'
 import { getMetric } from '../curve.ts'
 import { findScores } from '../evaluators.ts'
+import { findRefitObstacle } from '../refit.ts'
+import { findAlarms } from './alarms.ts'
 import type { NotCompared, ShownVerdict, FederationVerdict } from './verdict.ts'
 
 type Spec = Partial<FederatedRoundSpec>
-type Result = Pick<EvaluationStatus, 'metrics' | 'metricError' | 'coverage' | 'baseline' | 'withheld'> & {
+type Result = Pick<
+  EvaluationStatus,
+  'metrics' | 'metricError' | 'coverage' | 'baseline' | 'withheld' | 'confusion'
+> & {
   samples?: number
 }
 
@@ -32,13 +38,35 @@ export function summarizeCampaign(
 ): FederationVerdict | undefined {
   const spec = getSpec(source)
   const verdict = summarizeHeldOut(source, spec, notCompared) ?? summarizeScores(source, spec, notCompared)
-  return verdict && { ...verdict, ...summarizeEvaluators(source) }
+  return verdict && { ...verdict, ...summarizeContext(source) }
 }
 
 const getSpec = ({ campaign, record }: CampaignSource): Spec =>
   campaign?.spec ?? record?.spec.campaign.spec ?? {}
 
-/** Belongs in every verdict of the campaign, whichever samples that is scored on. Empty without evaluators. */
+/** Belongs in every verdict of the campaign, whichever samples that is scored on. */
+export function summarizeContext(
+  source: CampaignSource,
+): Pick<FederationVerdict, 'evaluators' | 'alarms' | 'heldOut'> {
+  const alarms = findAlarms(findResult(source)?.confusion)
+  const heldOut = summarizeSplit(source)
+  return { ...summarizeEvaluators(source), ...(alarms && { alarms }), ...(heldOut && { heldOut }) }
+}
+
+/** A retraining trains on its newest samples whatever its split, and a record does not say whether it was one. */
+function summarizeSplit({ campaign }: CampaignSource): FederationVerdict['heldOut'] {
+  if (campaign?.status?.phase !== 'Completed') return undefined
+  const { spec, status, metadata } = campaign
+  const { publishes, usesReaders } = getCampaignType(spec)
+  if (!publishes || !usesReaders || metadata.labels?.[COPY_OF_LABEL]) return undefined
+  return {
+    share: spec.evaluation.holdoutFraction,
+    isNewest: spec.evaluation.split === 'Tail',
+    canRefit: findRefitObstacle(spec, status.evaluation?.anomalyThreshold !== undefined) === undefined,
+  }
+}
+
+/** Empty without evaluators. */
 export function summarizeEvaluators(source: CampaignSource): Pick<FederationVerdict, 'evaluators'> {
   const { evaluators } = getSpec(source)
   if (!evaluators) return {}
@@ -119,8 +147,8 @@ export function toStorable(verdict: ShownVerdict, source: CampaignSource): Feder
   return { ...dropOwnScores(verdict), ...(seeds && { seeds: dropOwnScores(seeds) }), isStorable: true }
 }
 
-function dropOwnScores<Table extends Pick<FederationVerdict, 'nodes'>>(table: Table): Table {
-  return { ...table, nodes: table.nodes.map(({ own: _own, ...onTestSet }) => onTestSet) }
+function dropOwnScores<Table extends Pick<FederationVerdict, 'own' | 'nodes'>>(table: Table): Table {
+  return { ...table, own: undefined, nodes: table.nodes.map(({ own: _own, ...onTestSet }) => onTestSet) }
 }
 
 function describeTask(
@@ -134,7 +162,7 @@ function describeTask(
 
 function findResult({ campaign, record }: CampaignSource): Result | undefined {
   if (campaign?.status?.evaluation) return campaign.status.evaluation
-  const { rounds = [], evaluators, publishedRound = evaluators?.round, baseline } = record?.spec ?? {}
+  const { rounds = [], evaluators, publishedRound = evaluators?.round, baseline, best } = record?.spec ?? {}
   const evaluated = rounds.filter(({ metrics }) => Object.keys(metrics).length > 0)
   const result = evaluated.find(({ round }) => round === publishedRound) ?? evaluated.at(-1)
   return (
@@ -143,6 +171,7 @@ function findResult({ campaign, record }: CampaignSource): Result | undefined {
       metricError: result.metricError,
       coverage: result.coverage,
       baseline,
+      confusion: best?.round === result.round ? best.confusion : undefined,
     }
   )
 }

@@ -2,7 +2,7 @@
 // A verdict holds no free text, so no error message can carry a cell or a file name into a record.
 import * as z from 'zod'
 import { Coverage } from '#crds/common/coverage-fields.ts'
-import { Explanation } from './explanation.ts'
+import { Explanation, MAX_NAME_LENGTH } from './explanation.ts'
 
 export const MAX_NODES_ALONE = 8
 /** A score on fewer of a node's samples could reveal one of their labels. */
@@ -50,11 +50,16 @@ const Seeds = z.object({
   /** Further seeds, which gave no comparable result. */
   failed: count,
   overall: Scores,
+  own: Scores.optional(),
   nodes: z.array(NodeScores).max(MAX_NODES_ALONE),
   /** The standard deviations of the overall scores between the seeds. */
   spread: Scores.pick({ alone: true, federated: true }),
 })
 export type Seeds = z.output<typeof Seeds>
+
+/** An alarm is a prediction of the rarest class. `found` counts the right ones. */
+const Alarms = z.object({ name: z.string().max(MAX_NAME_LENGTH), cases: count, alarms: count, found: count })
+export type Alarms = z.output<typeof Alarms>
 
 export const FederationVerdict = z.object({
   formatVersion: z.literal(1),
@@ -92,6 +97,12 @@ export const FederationVerdict = z.object({
   /** The nodes behind a result that the campaign itself measured, unless they are all. */
   coverage: Coverage,
   overall: Scores,
+  /** If `overall` is on the test set: the scores on the pooled held-out samples, each with its own node's model. */
+  own: Scores.optional(),
+  /** Set if a class is rare among the campaign's held-out samples. */
+  alarms: Alarms.optional(),
+  /** The share of each node's samples that a completed campaign never trained on. */
+  heldOut: z.object({ share: z.number(), isNewest: z.boolean(), canRefit: z.boolean() }).optional(),
   nodes: z.array(NodeScores).max(MAX_NODES_ALONE),
   /** Further nodes of the campaign, which did not train alone. */
   omittedNodes: count.optional(),

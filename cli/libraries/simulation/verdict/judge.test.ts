@@ -78,7 +78,9 @@ it("scores each node on its own rows beside a test set, and rebuilds the campaig
     },
   })
   const { global: plain, ...personal } = all
-  const { nodes, overall, explanation } = FederationVerdict.parse(plain?.verdict)
+  const { nodes, overall, own: pooled, explanation } = FederationVerdict.parse(plain?.verdict)
+  const [a, b] = nodes.map((node) => node.own?.overAlone?.value ?? NaN) as [number, number]
+  expect([pooled?.samples, pooled?.overAlone?.value]).toEqual([80, expect.closeTo((50 * a + 30 * b) / 80, 6)])
   expect([overall.samples, ...nodes.map(({ own }) => own?.samples)]).toEqual([200, 50, 30, undefined])
   expect(explanation?.inputs).toMatchObject({ samples: 200, shuffles: 10, total: 3 })
   const [first, second] = explanation?.inputs?.ranked ?? []
@@ -131,6 +133,7 @@ it('repeats only the rounds that a node trained in, for at most eight nodes', as
   const stored = FederationVerdict.parse(toStorable(all!.verdict!, { campaign: all!.run.round }))
   const { overall, nodes, omittedNodes, scoredOn, explanation } = stored
   expect([all?.verdict?.nodes[0]?.own?.samples, nodes.some(({ own }) => own)]).toEqual([8, false])
+  expect([all?.verdict?.own?.samples, stored.own]).toEqual([64, undefined])
   expect(sum(explanation?.confusion?.flatMap(({ predicted }) => predicted) ?? [])).toBe(200)
   expect([scoredOn, nodes.length, omittedNodes, overall.samples]).toEqual(['TestSet', 8, 2, 200])
   expect(overall.federated).toBeCloseTo(all?.run.final?.test?.['accuracy'] ?? NaN, 6)

@@ -6,7 +6,8 @@ import { findFinishedRound, findNewestResults } from '#federation/coordinator/su
 import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import { resolveProtection } from '#federation/privacy/settings-from-spec.ts'
 import { toCompiledGraphs } from '#federation/wire/graphs.ts'
-import { summarizeEvaluators, summarizeCampaign } from '#insights/verdict/from-campaign.ts'
+import { findMeasuredWeights } from '#hub/campaigns/results/publication.ts'
+import { summarizeCampaign, summarizeContext } from '#insights/verdict/from-campaign.ts'
 import {
   MAX_NODES_ALONE,
   type NodeScores,
@@ -164,6 +165,7 @@ function getSettings(
     spec,
     test,
     survey: plan.training.survey,
+    measuredWeights: result && findMeasuredWeights(plan, result),
     personal:
       start && starts && !findWhyNotRebuilt(completed)
         ? {
@@ -181,7 +183,7 @@ function getSettings(
     split: { fraction, kind, seed, ...getRowsOptions(guarantee?.type === 'Rows' ? guarantee : undefined) },
     minimumSamples: settings?.minimumSamples ?? 0,
     // A block has fewer samples than the minimum, but only the scores of whole nodes are shown.
-    evaluation: { ...settings, minimumSamples: 0, anomalyQuantile: undefined },
+    evaluation: { ...settings, minimumSamples: 0, anomalyQuantile: undefined, storesClassWeights: false },
   }
 }
 
@@ -222,7 +224,7 @@ function buildVerdict(
     nodes,
     ...(spec.personalization && { isPersonal: true }),
     ...chooseRemedy(spec),
-    ...summarizeEvaluators({ campaign: round }),
+    ...summarizeContext({ campaign: round }),
     ...(all.length > nodes.length && { omittedNodes: all.length - nodes.length }),
     ...(isAutoencoder && comparison.metric !== 'auc' && { isReconstruction: true }),
     ...(hasGrown && { hasGrown }),

@@ -28,7 +28,7 @@ import {
 
 type Comparison = Pick<
   FederationVerdict,
-  'metric' | 'better' | 'scoredOn' | 'baselineType' | 'weights' | 'overall' | 'nodes'
+  'metric' | 'better' | 'scoredOn' | 'baselineType' | 'weights' | 'overall' | 'own' | 'nodes'
 >
 type Evaluations = readonly NodeEvaluation[]
 
@@ -72,6 +72,7 @@ export function compareScores(
     baselineType: overall.baseline === undefined ? undefined : baselineType,
     weights: (['Rough', 'Used'] as const).find((kind) => weighted.some(({ weights }) => weights === kind)),
     overall,
+    ...(own.length > 0 && { own: score(own) }),
     nodes: alone.map(([name, result]): NodeScores => {
       if (typeof result === 'string' || !isComplete(result))
         return { name, skipped: hasTooFewSamples(result) ? 'NoSamples' : 'Failed' }

@@ -19,6 +19,7 @@ function toVerdict(federated: number, others: Partial<ShownVerdict> = {}): Shown
     better: 'Higher',
     scoredOn: 'TestSet',
     overall,
+    own: overall,
     nodes,
     ...others,
   }
@@ -38,10 +39,12 @@ it("widens the interval by the seeds' t interval, and leaves the first seed's ow
   expect(nodes[0]?.own).toEqual(overall)
   expect(describeVerdict(first).sentence).toMatch(/^Federating helped/)
   const { sentence, notes } = describeVerdict(all)
-  expect(sentence).toBe(
-    'Federating made no clear difference on the test set: accuracy is 85.0 % federated and 80.0 % alone, as the mean of 3 seeds.',
+  expect(sentence).toContain(
+    "Federating made no clear difference on the nodes' own data: accuracy is 85.0 % federated and 80.0 % alone, as the mean of 3 seeds. On the test set",
   )
-  expect(notes).toContain('The standard deviation between the seeds is 5.0 federated and 0.0 alone.')
+  expect(notes).toContain(
+    'The standard deviation between the seeds is 5.0 federated and 0.0 alone on the test set.',
+  )
   expect(notes).toContainEqual(expect.stringMatching(/leave out 2 more/))
 })
 

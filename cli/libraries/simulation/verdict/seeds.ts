@@ -10,6 +10,7 @@ export function addSeeds(first: ShownVerdict, others: readonly (ShownVerdict | u
     (['metric', 'scoredOn', 'notCompared'] as const).every((key) => other[key] === first[key])
   const all = [first, ...others.filter(isAlike)]
   const overall = all.map((verdict) => verdict.overall)
+  const own = all.flatMap((verdict) => verdict.own ?? [])
   const getSpread = (key: 'alone' | 'federated') =>
     computeDeviation(overall.flatMap((each) => each[key] ?? []))
   return {
@@ -19,6 +20,7 @@ export function addSeeds(first: ShownVerdict, others: readonly (ShownVerdict | u
       count: all.length,
       failed: others.length + 1 - all.length,
       overall: averageScores(overall),
+      ...(own.length > 0 && { own: averageScores(own) }),
       nodes: first.nodes.map((node) => averageNode(node, all)),
       spread: { alone: getSpread('alone'), federated: getSpread('federated') },
     },
