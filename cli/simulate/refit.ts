@@ -1,5 +1,8 @@
 // Checks that a folder's campaigns can have a refit, and reports its result.
 import { publishesModel } from '#crds/federated-round/spec-access.ts'
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { isBetter } from '#federation/metrics/settings.ts'
+import { chooseMetric } from '#insights/verdict/from-campaign.ts'
 import { findRefitObstacle, REFIT_HOLDOUT } from '#insights/refit.ts'
 import { findCampaignModel } from '#local/folder/campaign-model.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
@@ -38,6 +41,16 @@ export function formatRefit({ name, final: first, refit }: RunResult): string[] 
     `\nRefit of ${name}:`,
     `  ${result}`,
     ...(final?.model && tested.length === 0 ? ['  Only a test set could score the refit.'] : tested),
+    ...(final?.model ? warnOfLoss(round.spec, first?.test, final.test) : []),
     ...formatProblems(refit),
   ]
+}
+
+type Metrics = Readonly<Record<string, number>>
+
+function warnOfLoss(spec: FederatedRoundSpec, first: Metrics = {}, refit: Metrics = {}): string[] {
+  const metric = chooseMetric(spec, Object.keys(refit)) ?? ''
+  return isBetter(metric, first[metric] ?? NaN, refit[metric] ?? NaN)
+    ? [`  note: the refit has a worse ${metric} on the test set; to save the first model, omit --refit`]
+    : []
 }
