@@ -29,34 +29,39 @@ export interface Shape {
 export interface VerdictView {
   title: string
   sentence: string
+  /** The sentences that follow. */
+  further: string
   caption: string
   scores: { kind: string; label: string; value: string; note: string }[]
   /** Of `cells`. */
   header: string[]
   /** The nodes, then the overall scores. Empty if no node is listed. */
-  rows: { name: string; cells: string[]; badge: Badge | undefined; shapes: Shape[] }[]
+  rows: { name: string; isLead: boolean; cells: string[]; badge: Badge | undefined; shapes: Shape[] }[]
   notes: readonly string[]
 }
 
 export function createVerdictView(verdict: FederationVerdict): VerdictView {
-  const { sentence, caption, columns, rows, nextSteps, notes } = describeVerdict(verdict)
+  const { sentences, caption, columns, rows, nextSteps, notes } = describeVerdict(verdict)
   const { nodes, own } = verdict.seeds ?? verdict
   // The large figures are those of the first sentence.
   const isOwn = own?.overAlone !== undefined
+  const lead = rows.length - (isOwn ? 2 : 1)
   const lines = rows.map((row) => row.scores)
   const shown = COLUMNS.flatMap((key) => columns.filter((column) => column.key === key))
   const scores = listScoreLabels(verdict).flatMap(([kind, label, note]) => {
-    const value = rows.at(isOwn ? -2 : -1)?.cells[kind]
+    const value = rows[lead]?.cells[kind]
     return value ? { kind, label, value, note: isOwn ? `${note}, on the nodes' own data` : note } : []
   })
   return {
     title: verdict.notCompared ? 'Result' : 'Did federating help?',
-    sentence,
+    sentence: sentences[0] ?? '',
+    further: sentences.slice(1).join(' '),
     caption: scores.length > 0 ? caption : '',
     scores,
     header: shown.map(({ title }) => capitalize(title)),
     rows: (nodes.length > 0 ? rows : []).map(({ cells, effect }, index) => ({
       name: index >= nodes.length ? capitalize(cells.node) : cells.node,
+      isLead: index === lead,
       cells: shown.map(({ key }) => cells[key]),
       badge: nodes[index]?.skipped ? BADGES.Skipped : effect && BADGES[effect],
       shapes: plotScores(lines[index] ?? {}, lines, verdict.better),

@@ -12,7 +12,7 @@ export function renderVerdict({ label, verdict }: ComparedCampaign): string {
   )
   return `<section>
 <h2>${escape(label)}: ${view.title}</h2><p>${escape(view.caption)}</p>
-<p class="verdict-sentence">${escape(view.sentence)}</p>
+<p class="verdict-sentence">${escape(view.sentence)}</p>${view.further && `<p class="verdict-further">${escape(view.further)}</p>`}
 <dl class="verdict-scores">${scores.join('')}</dl>
 ${view.rows.length > 0 ? renderNodes(view, `Scores of ${escape(label)} by node`) : ''}
 ${view.notes.map((note) => `<p>${escape(note)}</p>`).join('\n')}
@@ -22,9 +22,9 @@ ${view.notes.map((note) => `<p>${escape(note)}</p>`).join('\n')}
 function renderNodes({ header, rows }: VerdictView, title: string): string {
   const plot = (content: string): string => `<td class="verdict-plot" aria-hidden="true">${content}</td>`
   const headings = header.map((text) => `<th scope="col" data-numeric>${text}</th>`)
-  const lines = rows.map(({ name, cells, badge, shapes }) =>
+  const lines = rows.map(({ name, isLead, cells, badge, shapes }) =>
     [
-      `<tr><th scope="row"><div>${escape(name)}</div></th>`,
+      `<tr${isLead ? ' data-lead' : ''}><th scope="row"><div>${escape(name)}</div></th>`,
       `<td data-tone="${badge?.tone ?? ''}">${badge?.text ?? ''}</td>`,
       plot(`<svg>${shapes.map(renderShape).join('')}</svg>`),
       ...cells.map((cell) => `<td data-numeric>${escape(cell)}</td>`),

@@ -53,11 +53,11 @@ export function describeBaseline({ baselineType = '', notCompared }: ShownVerdic
   )
 }
 
-export function describeOutcome(verdict: ShownVerdict): string {
+export function listSentences(verdict: ShownVerdict): string[] {
   const { notCompared, evaluators } = verdict
   const results = notCompared ? [describeResult(verdict, notCompared)] : describeComparison(verdict)
   const sentences = results.map((text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`)
-  return [...sentences, ...describeAlarms(verdict), ...describeDecisions(evaluators)].join(' ')
+  return [...sentences, ...describeAlarms(verdict), ...describeDecisions(evaluators)]
 }
 
 const describeMean = ({ seeds }: ShownVerdict): string =>

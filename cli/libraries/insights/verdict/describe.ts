@@ -2,7 +2,7 @@
 import { formatList } from '#util/text/shorten.ts'
 import { REFIT_HOLDOUT } from '../refit.ts'
 import { listEvaluatorNotes } from './describe-evaluators.ts'
-import { describeBaseline, describeOutcome } from './describe-sentence.ts'
+import { describeBaseline, listSentences } from './describe-sentence.ts'
 import { type Effect, findEffect, hasOwnScores, lacksOwnScores, listNodeRows, sortNodes } from './effects.ts'
 import { formatDifference, formatResult, formatScore, formatValue, MAX_NAMES, SAMPLES } from './format.ts'
 import type { NodeScores, Scores, ShownVerdict } from './verdict.ts'
@@ -11,6 +11,8 @@ export type ColumnKey = keyof ReturnType<typeof formatCells>
 
 export interface VerdictText {
   readonly sentence: string
+  /** The parts of `sentence`. The first is the answer. */
+  readonly sentences: readonly string[]
   /** Names the metric and the samples. */
   readonly caption: string
   /** Columns without any value are omitted. The first holds names, and the others are best aligned right. */
@@ -70,9 +72,11 @@ export function describeVerdict(stored: ShownVerdict): VerdictText {
       scores === last || !lacksOwnScores(verdict) ? findEffect(scores.overAlone, verdict) : undefined
     return { cells: formatCells(verdict, scores, effect), effect, scores }
   })
+  const sentences = listSentences(verdict)
   const samples = (hasOwnScores(verdict) ? "each node's held-out samples and on " : '') + SAMPLES[scoredOn]
   return {
-    sentence: describeOutcome(verdict),
+    sentence: sentences.join(' '),
+    sentences,
     caption: `${verdict.weights ? 'weighted ' : ''}${metric}${direction} on ${samples}`,
     columns: COLUMNS.filter((key) => rows.some(({ cells }) => cells[key] !== '')).map((key) => ({
       key,

@@ -12,6 +12,7 @@ export function VerdictCard({ verdict }: { verdict: FederationVerdict }): ReactN
   return (
     <Card title={view.title} description={view.caption}>
       <p className="verdict-sentence">{view.sentence}</p>
+      {view.further && <p className="verdict-further">{view.further}</p>}
       <dl className="verdict-scores">
         {view.scores.map(({ kind, label, value, note }) => (
           <div key={kind} data-kind={kind}>
@@ -49,8 +50,8 @@ function Nodes({ header, rows }: VerdictView): ReactNode {
           </Table.Tr>
         </thead>
         <tbody>
-          {rows.map(({ name, cells, badge, shapes }, row) => (
-            <Table.Tr key={row}>
+          {rows.map(({ name, isLead, cells, badge, shapes }, row) => (
+            <Table.Tr key={row} data-lead={isLead || undefined}>
               <Table.Th scope="row">
                 <Lines>{name}</Lines>
               </Table.Th>
