@@ -1,5 +1,7 @@
 // The operator's statement that a key belongs to a node's training pod in a campaign. The text form is
 // `POD_UID.KEY.SIGNATURE`; campaign and node are signed but left out, because every reader knows them.
+import { LruMap } from '#util/lru-map.ts'
+
 import { type Context, createSigner, isSignedBy } from './keys.ts'
 
 interface Holder {
@@ -26,10 +28,19 @@ export function readCertifiedKey(certificate: string): string | undefined {
   return CERTIFICATE.exec(certificate)?.[2]
 }
 
+/** Enough for the peers of many groups, in less than a megabyte. */
+const MAX_VERIFIED = 1024
+/** A pod meets the same certificates in every round. An entry has all inputs of a verification that succeeded. */
+const verified = new LruMap<true>(MAX_VERIFIED)
+
 export function isIssuedBy(operatorKey: string, certificate: string, { campaign, node }: Holder): boolean {
   const [, podUid, key, signature] = CERTIFICATE.exec(certificate) ?? []
   if (podUid === undefined || key === undefined || signature === undefined) return false
-  return isSignedBy(operatorKey, toContext({ campaign, node, podUid, key }), signature)
+  const inputs = JSON.stringify([operatorKey, certificate, campaign, node])
+  const isValid =
+    verified.has(inputs) || isSignedBy(operatorKey, toContext({ campaign, node, podUid, key }), signature)
+  if (isValid) verified.set(inputs, true)
+  return isValid
 }
 
 function toContext({ campaign, node, podUid, key }: Identity): Context {

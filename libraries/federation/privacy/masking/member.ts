@@ -5,6 +5,10 @@ import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
 import { split } from 'shamir-secret-sharing'
 import * as z from 'zod'
 
+import { LruMap } from '#util/lru-map.ts'
+import { memoizeText } from '#util/memoize.ts'
+
+import { MAX_GROUP_MEMBERS } from '../settings.ts'
 import { digestSeed, getGroupId, getKeysContext, getThreshold, type Scope } from './group.ts'
 import { createAgreement, createSigner, deriveKey, fromText, generateSecret, getPublicKey } from './keys.ts'
 import { getPairMasks, getSelfMask, type Mask } from './masks.ts'
@@ -24,6 +28,19 @@ const SHARE_BYTES = 33
 const NONCE_BYTES = 12
 const TAG_BYTES = 16
 
+/** A pod has one identity. */
+const getSigner = memoizeText(createSigner)
+
+/**
+ * Sealing and opening need the same shared secret for a peer. Only those of the latest exchange secret are kept, and
+ * that secret serves one group.
+ */
+const getExchange = memoizeText((exchangeSecret) => {
+  const agree = createAgreement(exchangeSecret)
+  const agreed = new LruMap<Buffer>(MAX_GROUP_MEMBERS)
+  return (peerKey: string) => agreed.getOrCreate(peerKey, () => agree(peerKey))
+})
+
 export function createKeys(
   scope: Scope,
   node: string,
@@ -40,7 +57,7 @@ export function createKeys(
     maskKey: getPublicKey('X25519', secrets.maskSecret),
     seedDigest: digestSeed(secrets.seed),
   }
-  const signature = createSigner(identitySecret)(getKeysContext(scope, node, keys))
+  const signature = getSigner(identitySecret)(getKeysContext(scope, node, keys))
   return { secrets, keys: { ...keys, signature } }
 }
 
@@ -56,7 +73,7 @@ export async function createShares({
   const seeds = await splitSecret(secrets.seed)
   const maskKeys = await splitSecret(secrets.maskSecret)
   const id = getGroupId(group)
-  const agree = createAgreement(secrets.exchangeSecret)
+  const agree = getExchange(secrets.exchangeSecret)
   let own = ''
   const sealed: Share[] = []
   for (const [index, peer] of group.members.entries()) {
@@ -81,7 +98,7 @@ export function openShares(
   sealed: readonly Share[],
 ): HeldShare[] {
   const id = getGroupId(group)
-  const agree = createAgreement(secrets.exchangeSecret)
+  const agree = getExchange(secrets.exchangeSecret)
   const held: HeldShare[] = [{ node, share: own }]
   for (const { node: sender, share } of sealed) {
     const peer = group.members.find((member) => member.node === sender)

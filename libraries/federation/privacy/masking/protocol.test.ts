@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 
-import { formatKeyReport, parseKeyReport } from './certificate.ts'
+import { formatKeyReport, isIssuedBy, parseKeyReport } from './certificate.ts'
 import { checkGroup, getGroupId, getKeysContext, getThreshold, hasSignedKeys } from './group.ts'
 import { createSigner, generateSecret } from './keys.ts'
 import { applyMasks, type Mask } from './masks.ts'
@@ -78,6 +78,19 @@ describe('a member', () => {
     ],
   ])('rejects a group with %s', (_, create, message) => {
     expect(() => checkGroup(create(), { ...operator.expect(SCOPE, a), minMembers: 5 })).toThrow(message)
+  })
+
+  it('accepts a certificate that it has verified for no other operator, campaign or node', () => {
+    const holder = { campaign: SCOPE.campaign, node: b.node }
+    const checkAll = () => [
+      isIssuedBy(operator.key, b.certificate, holder),
+      isIssuedBy(new TestOperator().key, b.certificate, holder),
+      isIssuedBy(operator.key, b.certificate, { ...holder, campaign: 'other' }),
+      isIssuedBy(operator.key, b.certificate, { ...holder, node: 'x' }),
+      isIssuedBy(operator.key, a.certificate, holder),
+    ]
+    for (const results of [checkAll(), checkAll()])
+      expect(results).toEqual([true, false, false, false, false])
   })
 
   it('does not count keys and shares that are replayed from another group of the round', async () => {
