@@ -5,16 +5,11 @@
 //   nearly the same members would reveal their difference.
 import { rm } from 'node:fs/promises'
 
-import { checkGroup, getGroupId, hasEntry, type Scope } from '#federation/privacy/masking/group.ts'
+import { CRYPTOGRAPHY, type WithCryptography } from '#federation/privacy/masking/cryptography.ts'
+import { getGroupId, hasEntry, type Scope } from '#federation/privacy/masking/group.ts'
 import type { MaskEncoding } from '#federation/privacy/masking/integers.ts'
 import { fromText } from '#federation/privacy/masking/keys.ts'
-import {
-  answerUnmasking,
-  createKeys,
-  createShares,
-  getMemberMasks,
-  openShares,
-} from '#federation/privacy/masking/member.ts'
+import { answerUnmasking } from '#federation/privacy/masking/member.ts'
 import { Group, MaskingError, type Share } from '#federation/privacy/masking/messages.ts'
 import type { MaskTask, ParticipantMessage } from '#federation/wire/generated/tributary.ts'
 import { computeFileDigest } from '#util/digest.ts'
@@ -24,7 +19,7 @@ import type { FinishedUpdate, Outbox } from '../outbox/outbox.ts'
 import { writeMaskedUpdate } from './mask-file.ts'
 import type { MaskingRecord, Session, SessionStore } from './session.ts'
 
-export interface StepContext {
+export interface StepContext extends WithCryptography {
   readonly campaign: string
   readonly node: string
   readonly identitySecret: string
@@ -70,7 +65,7 @@ export async function takeStep(
 }
 
 async function announceKeys(
-  { campaign, node, identitySecret, store }: StepContext,
+  { campaign, node, identitySecret, store, cryptography = CRYPTOGRAPHY }: StepContext,
   { session: stored, unmaskedRound }: MaskingRecord,
   { round, serial }: MaskTask,
   update: FinishedUpdate | undefined,
@@ -83,7 +78,7 @@ async function announceKeys(
   const isReusable = stored?.serial === serial && !stored.joined && isSameUpdate(stored.update, update)
   const session = isReusable
     ? stored
-    : { serial, update, ...createKeys(getScope(campaign, update), node, identitySecret) }
+    : { serial, update, ...cryptography.createKeys(getScope(campaign, update), node, identitySecret) }
   if (!isReusable) await store.save(session)
   const value = { round, serial, parameters: update.parameters, keys: session.keys }
   return { message: { kind: { $case: 'maskReady', value } } }
@@ -101,6 +96,7 @@ function isSameUpdate(a: FinishedUpdate, b: FinishedUpdate): boolean {
 
 async function join(context: StepContext, { session }: MaskingRecord, group: Group): Promise<Joined> {
   const { campaign, node, minMembers, operatorKey, store } = context
+  const { checkGroup, createShares } = context.cryptography ?? CRYPTOGRAPHY
   if (!session || !hasEntry(group, node, session.keys))
     throw new MaskingError("the group does not list this node's current keys")
   const id = getGroupId(group)
@@ -115,14 +111,14 @@ async function join(context: StepContext, { session }: MaskingRecord, group: Gro
 }
 
 async function mask(
-  { node, encoding, store, outbox }: StepContext,
+  { node, encoding, store, outbox, cryptography = CRYPTOGRAPHY }: StepContext,
   session: Joined,
   { group, shares }: { readonly group: Group; readonly shares: readonly Share[] },
   signal: AbortSignal,
 ): Promise<MaskedUpload> {
   const { secrets, update, joined, masked } = session
   const membership = { node, group, secrets }
-  const held = openShares(membership, joined.own, shares)
+  const held = cryptography.openShares(membership, joined.own, shares)
   const upload = { update, group: joined.group, path: store.maskedPath }
   if (masked) {
     if (!hasSameNames(listNodes(masked.held), listNodes(held)))
@@ -131,7 +127,8 @@ async function mask(
     if (digest === masked.digest) return { ...upload, digest, size: masked.size }
   }
   const files = { source: outbox.path(update), target: upload.path }
-  const keys = { masks: getMemberMasks(membership, held), roundingKey: fromText(secrets.roundingSeed) }
+  const masks = cryptography.getMemberMasks(membership, held)
+  const keys = { masks, roundingKey: fromText(secrets.roundingSeed) }
   const written = await retryOnFullDisk(
     async () => await writeMaskedUpdate({ update, encoding, ...files, ...keys }, signal),
   )

@@ -10,6 +10,7 @@ import {
 } from '#edge-agent/trainer/masking/steps.ts'
 import type { ClientState } from '#edge-agent/trainer/outbox/client-state.ts'
 import type { FinishedUpdate } from '#edge-agent/trainer/outbox/outbox.ts'
+import type { WithCryptography } from '#federation/privacy/masking/cryptography.ts'
 import { getMaskEncoding } from '#federation/privacy/masking/integers.ts'
 import { MaskingError } from '#federation/privacy/masking/messages.ts'
 import type { Protection } from '#federation/privacy/settings.ts'
@@ -19,7 +20,7 @@ import type { EventQueue } from './event-queue.ts'
 import type { SimulatedSecrets } from './secrets.ts'
 import { type Destination, submitMaskedUpdate, type Upload } from './upload.ts'
 
-export interface MaskingParts {
+export interface MaskingParts extends WithCryptography {
   readonly node: string
   readonly uid: string
   readonly protection: Protection
@@ -73,7 +74,7 @@ export class DeviceMasking {
   #cancel = (): void => undefined
 
   constructor(parts: MaskingParts) {
-    const { node, uid, protection, minMembers, secrets, updateFolder } = parts
+    const { node, uid, protection, minMembers, secrets, updateFolder, cryptography } = parts
     this.#parts = parts
     this.#context = {
       campaign: uid,
@@ -83,6 +84,7 @@ export class DeviceMasking {
       identitySecret: secrets.getIdentitySecret(node),
       operatorKey: secrets.certifier.publicKey,
       minMembers,
+      cryptography,
       outbox: { path: ({ file }) => join(updateFolder, file) },
     }
   }

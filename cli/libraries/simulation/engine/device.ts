@@ -9,6 +9,7 @@ import {
 } from '#edge-agent/trainer/participant/assignments.ts'
 import { ClientState } from '#edge-agent/trainer/outbox/client-state.ts'
 import { discloseMessage } from '#edge-agent/trainer/privacy/disclosure.ts'
+import type { WithCryptography } from '#federation/privacy/masking/cryptography.ts'
 import {
   getMasking,
   getSampling,
@@ -36,7 +37,8 @@ import { DeviceLink, type LinkParts, type Traffic } from './device-link.ts'
 import { DeviceMasking } from './device-masking.ts'
 import type { DeviceReports } from './device-reports.ts'
 
-export interface DeviceContext extends Pick<WorkContext, 'protection' | 'secrets' | 'isEvaluator'> {
+export interface DeviceContext
+  extends Pick<WorkContext, 'protection' | 'secrets' | 'isEvaluator'>, WithCryptography {
   /** What a device announces and masks with: `protection`, or else the settings of masked histograms. */
   readonly announced: Protection | undefined
   readonly eventQueue: EventQueue

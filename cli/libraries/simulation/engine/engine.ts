@@ -9,6 +9,7 @@ import { publishesModel } from '#crds/federated-round/spec-access.ts'
 import type { Kernels } from '#kernels/kernels.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { findNewestResults } from '#federation/coordinator/summary/finished-rounds.ts'
+import type { Cryptography } from '#federation/privacy/masking/cryptography.ts'
 import type { Protection } from '#federation/privacy/settings.ts'
 import {
   findUnreachableEpsilon,
@@ -42,6 +43,7 @@ import { createObserver, type Observation } from './observer.ts'
 import { SimulatedOperator } from './operator.ts'
 import { PlanningLog, type PlanningSummary } from './pauses.ts'
 import { SimulatedSecrets } from './secrets.ts'
+import { SKIPPED_CRYPTOGRAPHY } from './skipped-cryptography.ts'
 import { deriveUid } from './uid.ts'
 import { getQuantization } from '../model-bytes.ts'
 
@@ -76,6 +78,8 @@ export interface RunPlan {
   readonly onWarning?: ((warning: string) => void) | undefined
   /** Whether the result includes the model that the campaign would publish. */
   readonly buildsModel?: boolean | undefined
+  /** Tests pass the real one, to show that skipping it changes no result. */
+  readonly cryptography?: Cryptography | undefined
   readonly signal: AbortSignal
 }
 
@@ -121,6 +125,7 @@ const DEFAULT_BATCH_SIZE = 32
 
 export async function simulateCampaign(plan: RunPlan): Promise<RunResult> {
   const { round, seed, directory, modelBytes: model, compiler, kernels, log: logger } = plan
+  const { cryptography = SKIPPED_CRYPTOGRAPHY } = plan
   const eventQueue = new EventQueue(Date.parse(plan.startTime ?? DEFAULT_START_TIME))
   const store = new ObjectStore({ clock: eventQueue, newUid: (type, ref) => deriveUid(seed, type, ref) })
   await createObjects(store, plan)
@@ -138,11 +143,12 @@ export async function simulateCampaign(plan: RunPlan): Promise<RunResult> {
     quantization,
     uid,
     onMerge: plan.onMerge,
+    cryptography,
     ...tools,
   })
   try {
     const evaluate = createTestEvaluator(hub, plan.pool, getMismatchHandler(plan))
-    const world = { eventQueue, store, hub, uid, evaluate, secrets }
+    const world = { eventQueue, store, hub, uid, evaluate, secrets, cryptography }
     const result = await runToCompletion(plan, world)
     const final = await buildFinalResult(plan, world, result)
     const rounds = result.rounds.map((each) =>
@@ -167,11 +173,12 @@ interface World {
   readonly uid: string
   readonly evaluate: TestEvaluator
   readonly secrets: SimulatedSecrets
+  readonly cryptography: Cryptography
 }
 
 async function runToCompletion(
   plan: RunPlan,
-  { eventQueue, store, hub, uid, evaluate, secrets }: World,
+  { eventQueue, store, hub, uid, evaluate, secrets, cryptography }: World,
 ): Promise<RunResult> {
   const { round, campaign, pool, signal, onObservation, onEnd } = plan
   const { name, namespace = '' } = round.metadata
@@ -192,13 +199,14 @@ async function runToCompletion(
   const stateFolder = join(plan.directory, 'devices')
   const updateFolder = join(plan.directory, 'updates')
   for (const folder of [stateFolder, updateFolder]) await mkdir(folder, { recursive: true })
-  const deviceContext: DeviceContext = {
+  const devices = createDevices(plan, {
     eventQueue,
     pool,
     uid,
     traffic,
     reports,
     secrets,
+    cryptography,
     protection: round.spec.privacy && findAnnounced(round.spec),
     announced: findAnnounced(round.spec),
     blobs: hub.blobs,
@@ -208,14 +216,13 @@ async function runToCompletion(
     batchSize: round.spec.training?.batchSize ?? DEFAULT_BATCH_SIZE,
     destination: () => ({ campaign: hub.campaign(), kernels: plan.kernels, clock: eventQueue }),
     onChange: (device) => run.settle(device),
-  }
-  const devices = createDevices(plan, deviceContext)
+  })
   const rounds: FinishedRound[] = []
   const onRound = (finished: FinishedRound): void => {
     rounds.push(finished)
     plan.onRound(finished)
   }
-  const world = { eventQueue, store, hub, operator, devices, absences, traffic }
+  const world = { eventQueue, store, hub, operator, devices, absences, traffic, cryptography }
   const classNames = plan.model && getClassNames(plan.model.spec)
   const [observe, observeEnd] = [onObservation, onEnd].map(
     (listener) => listener && createObserver({ ...world, events, rounds, classNames, now }, listener),

@@ -32,7 +32,7 @@ export interface SimulatedHub {
   close(): Promise<void>
 }
 
-export interface HubParts extends Pick<HubStagesContext, 'onMerge'> {
+export interface HubParts extends Pick<HubStagesContext, 'onMerge' | 'cryptography'> {
   /** Directory that stands in for the hub's volume. */
   readonly directory: string
   /** Undefined for a Statistics task. */
@@ -65,7 +65,8 @@ export async function openHub(parts: HubParts): Promise<SimulatedHub> {
   const shared = { spares, clock, logger, metrics: hubMetrics(new Registry(), () => new Map()) }
   const gate = new Latch()
   const versions = { baseVersion: () => version, published: () => undefined }
-  const root = new HubStages({ ...shared, blobs, compiler, kernels, createNoiseKey, onMerge, ...versions })
+  const tools = { blobs, compiler, kernels, createNoiseKey, cryptography: parts.cryptography }
+  const root = new HubStages({ ...shared, ...tools, onMerge, ...versions })
   const sweep = (): void => {
     const all = [
       ...(version ? [version.digest] : []),

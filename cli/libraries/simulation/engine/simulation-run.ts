@@ -3,6 +3,7 @@ import { toRoundSummary, type ReportedRound } from '#crds/round-summary/summary.
 import { getPlanType } from '#federation/campaign-types.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { ParticipantHandler } from '#federation/coordinator/nodes/participant-handler.ts'
+import type { WithCryptography } from '#federation/privacy/masking/cryptography.ts'
 import { getProgressKey } from '#hub/campaigns/progress-key.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 import type { ObjectStore } from '#local/kube/store.ts'
@@ -32,7 +33,7 @@ export interface FinishedRound extends Omit<ReportedRound, 'late' | 'cutOff'> {
   readonly parameters: string
 }
 
-export interface SimulationRunParts {
+export interface SimulationRunParts extends WithCryptography {
   readonly eventQueue: EventQueue
   readonly store: ObjectStore
   readonly hub: SimulatedHub
@@ -145,7 +146,7 @@ export class SimulationRun {
 
   /** Connects a device to the hub if the device is online and its training pod is running. */
   async #connect(device: Device): Promise<void> {
-    const { hub, eventQueue } = this.#parts
+    const { hub, eventQueue, cryptography } = this.#parts
     const campaign = hub.campaign()
     if (device.connection || !campaign?.getPod(device.name)) return
     if (this.#getOutage(device).from <= eventQueue.now()) return
@@ -156,7 +157,7 @@ export class SimulationRun {
       runsTasks: true,
       growsTrees: true,
     }
-    const attending = { campaign, node: device.name, clock: eventQueue }
+    const attending = { campaign, node: device.name, clock: eventQueue, cryptography }
     device.connection = new ParticipantHandler(attending, { ...hello, kept: undefined, left: undefined })
     await device.connection.recordIfLate()
   }

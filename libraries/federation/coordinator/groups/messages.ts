@@ -1,7 +1,7 @@
 // Validates and records what pods send for secure aggregation. A message for a step that is over is ignored, because
 // messages and assignments cross. The first response to a step is final.
 import type { z } from 'zod'
-import { hasSignedKeys } from '#federation/privacy/masking/group.ts'
+import { CRYPTOGRAPHY, type WithCryptography } from '#federation/privacy/masking/cryptography.ts'
 import { type Member, MemberKeys, type Share, Shares } from '#federation/privacy/masking/messages.ts'
 import type { MaskReady, MaskShares, ParticipantMessage } from '#federation/wire/generated/tributary.ts'
 import { digestTraining } from '#federation/wire/training-digest.ts'
@@ -16,7 +16,7 @@ export type MaskMessage = Extract<
   { $case: 'maskReady' | 'maskShares' | 'maskUnmasking' }
 >
 
-interface Sender {
+interface Sender extends WithCryptography {
   readonly campaign: Campaign
   readonly node: string
   /** The identity of the stream in the node's presence record. */
@@ -45,7 +45,7 @@ function recordReady(sender: Sender, round: Round, offer: MaskReady): string | u
   const keys = MemberKeys.safeParse(offer.keys)
   if (!keys.success) return describeIssue('keys', keys.error)
   const member = { node, certificate: getCertificate(campaign, node) ?? '', keys: keys.data }
-  const problem = validateOffer(campaign, round, member, offer.parameters)
+  const problem = validateOffer(sender, round, member, offer.parameters)
   if (problem !== undefined) return problem
   groups.ready.set(node, { member, stream, sinceMs: groups.ready.get(node)?.sinceMs ?? nowMs })
   if (!groups.trainedMs.has(node)) groups.trainedMs.set(node, nowMs)
@@ -53,13 +53,14 @@ function recordReady(sender: Sender, round: Round, offer: MaskReady): string | u
 }
 
 /** The other members check the same. Without this, one bad offer would make all of them fail. */
-function validateOffer(campaign: Campaign, round: Round, member: Member, parameters: string) {
+function validateOffer(sender: Sender, round: Round, member: Member, parameters: string) {
+  const { campaign, cryptography = CRYPTOGRAPHY } = sender
   const { digest } = round.attempt.base
   if (parameters !== digest)
     return `training started from parameters ${parameters.slice(0, 71)}; the round starts from ${digest}`
   const { uid, start } = campaign
   const training = start ? digestTraining(describeTraining(campaign, round, start, member.node)) : ''
-  if (!hasSignedKeys({ campaign: uid, round: round.number, training }, member))
+  if (!cryptography.hasSignedKeys({ campaign: uid, round: round.number, training }, member))
     return `the keys are unusable, or not signed for round ${round.number} and its training settings by the key in the node's certificate`
   const { exchangeKey, maskKey, seedDigest } = member.keys
   const isReplayed = round.groups

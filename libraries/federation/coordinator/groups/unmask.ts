@@ -1,10 +1,10 @@
 // Turns the revealed shares and masked updates of a group into a sum, whose members then all count at once.
 import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { CRYPTOGRAPHY, type WithCryptography } from '#federation/privacy/masking/cryptography.ts'
 import { getThreshold } from '#federation/privacy/masking/group.ts'
 import { getMaskEncoding } from '#federation/privacy/masking/integers.ts'
 import type { Mask } from '#federation/privacy/masking/masks.ts'
-import { recoverMasks } from '#federation/privacy/masking/unmask.ts'
 import type { WallClock } from '#util/clock.ts'
 import { fsyncPath } from '#util/files/durable.ts'
 import { makeDirectory, temporaryPath } from '#util/files/records.ts'
@@ -26,7 +26,7 @@ export interface GroupInRound {
   readonly group: StoredGroup
 }
 
-export interface UnmaskContext {
+export interface UnmaskContext extends WithCryptography {
   readonly clock: WallClock
   /** The program's entry file, from which threads start. Without it, the main thread computes every sum. */
   readonly threadEntry?: URL | undefined
@@ -51,6 +51,7 @@ export async function unmaskGroup(
   const { group } = target
   const { sharers = [], survivors = [] } = group.record
   const answers = [...group.responses.unmasking.values()].map(({ shares }) => shares)
+  const { recoverMasks } = context.cryptography ?? CRYPTOGRAPHY
   const masks = await recoverMasks({ group: group.record.group, sharers, survivors }, answers)
   if (masks) return addSum(target, masks, context)
   group.triedResponses = answers.length

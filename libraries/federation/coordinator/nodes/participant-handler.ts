@@ -1,5 +1,6 @@
 // Handles a training pod's connection on any transport: records its reports and computes its assignments.
 import { listLacking } from '#federation/capabilities/flags.ts'
+import type { WithCryptography } from '#federation/privacy/masking/cryptography.ts'
 import type {
   Assignment,
   KeptUpdate,
@@ -20,7 +21,7 @@ import { lacksProtection } from './protected-pods.ts'
 import { getEvaluators } from '../campaign/awaited-scores.ts'
 import { assignScoring, recordScore, recordScoreFailure } from './evaluators.ts'
 
-export interface ParticipantContext {
+export interface ParticipantContext extends WithCryptography {
   readonly campaign: Campaign
   readonly node: string
   readonly clock: WallClock
@@ -30,14 +31,16 @@ export class ParticipantHandler {
   readonly #campaign: Campaign
   readonly #node: string
   readonly #clock: WallClock
+  readonly #cryptography: ParticipantContext['cryptography']
   readonly #helloRound: number
   readonly #lacksProtection: boolean
   #lastAssignment = ''
 
-  constructor({ campaign, node, clock }: ParticipantContext, hello: ParticipantHello) {
+  constructor({ campaign, node, clock, cryptography }: ParticipantContext, hello: ParticipantHello) {
     this.#campaign = campaign
     this.#node = node
     this.#clock = clock
+    this.#cryptography = cryptography
     this.#helloRound = hello.round
     this.#lacksProtection = lacksProtection(campaign.plan, hello)
     const kept = sanitizeKeptUpdates(hello.kept)
@@ -92,7 +95,8 @@ export class ParticipantHandler {
   async #receiveMasking(kind: MaskMessage): Promise<void> {
     const campaign = this.#campaign
     const node = this.#node
-    const message = await recordMaskMessage({ campaign, node, stream: this, nowMs: this.#clock.now() }, kind)
+    const sender = { campaign, node, stream: this, nowMs: this.#clock.now() }
+    const message = await recordMaskMessage({ ...sender, cryptography: this.#cryptography }, kind)
     if (message !== undefined)
       await recordFailure(campaign, node, { round: kind.value.round, reason: 'MaskMessageRejected', message })
   }
