@@ -8,6 +8,7 @@ import type { PodSettings } from '#operator/federated-round/training-pod/trainin
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import type { Clock } from '#util/clock.ts'
+import { memoize } from '#util/memoize.ts'
 import type { EventDraft } from '#operator/kube/events.ts'
 import { pods } from '#operator/kube/resources.ts'
 import type { Node, Pod } from '#operator/kube/resources.ts'
@@ -96,12 +97,15 @@ export class SimulatedOperator {
 
   /** Returns the training pods, each marked as running on its node. */
   pods(): Pod[] {
-    return listObjects(this.#parts.store, pods).map((pod) => ({
-      ...pod,
-      spec: { ...pod.spec, containers: pod.spec?.containers ?? [], nodeName: toPodView(pod).node },
-      status: { phase: 'Running', ...this.#reportIdentity(toPodView(pod).node) },
-    }))
+    return listObjects(this.#parts.store, pods).map(this.#toRunning)
   }
+
+  /** The operator certifies each object once, so an unchanged pod must remain the same object. */
+  readonly #toRunning = memoize((pod: Pod): Pod => ({
+    ...pod,
+    spec: { ...pod.spec, containers: pod.spec?.containers ?? [], nodeName: toPodView(pod).node },
+    status: { phase: 'Running', ...this.#reportIdentity(toPodView(pod).node) },
+  }))
 
   #reportIdentity(node: string): Pod['status'] {
     const message = this.#parts.secrets?.getKeyReport(node)
