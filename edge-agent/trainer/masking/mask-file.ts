@@ -1,11 +1,10 @@
 // Writes the masked form of an update of float32 or int32 values, one slice at a time. The same inputs give the same bytes.
-import { type FileHandle, open } from 'node:fs/promises'
-
 import { Checksum, type MaskEncoding } from '#federation/privacy/masking/integers.ts'
 import { applyMasks, type Mask } from '#federation/privacy/masking/masks.ts'
 import { MaskingError } from '#federation/privacy/masking/messages.ts'
 import { Quantizer, sumSquares } from '#federation/privacy/masking/quantize.ts'
 import { RunningDigest } from '#util/digest.ts'
+import { open, type OpenFile } from '#util/files/calls.ts'
 import { ignoreMissing } from '#util/files/disk-errors.ts'
 
 import { toBytes } from '#util/typed-arrays.ts'
@@ -30,7 +29,7 @@ export async function writeMaskedUpdate(
 ): Promise<{ digest: string; size: number }> {
   const { update, encoding, masks, roundingKey } = job
   // Both passes read one open file, which the outbox can replace but never changes.
-  await using source = await open(job.source).catch(ignoreMissing)
+  await using source = await open(job.source, 'r').catch(ignoreMissing)
   const norm = source && (await measure(source, update, signal))
   if (!source || norm === undefined) throw new MaskingError('the update that the keys were made for is lost')
   const length = update.size / 4
@@ -65,7 +64,7 @@ function passIntegers(samples: number): Pick<Quantizer, 'next' | 'getTrailer'> {
 
 /** Returns the norm, or undefined if the file is another update. Two updates under one mask reveal their difference. */
 async function measure(
-  source: FileHandle,
+  source: OpenFile,
   { digest, size }: MaskJob['update'],
   signal: AbortSignal,
 ): Promise<number | undefined> {
@@ -79,7 +78,7 @@ async function measure(
 }
 
 async function* readSlices(
-  file: FileHandle,
+  file: OpenFile,
   length: number,
   signal: AbortSignal,
 ): AsyncGenerator<Float32Array> {

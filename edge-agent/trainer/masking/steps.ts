@@ -3,8 +3,6 @@
 // - the group passes `checkGroup`, against settings that did not come through the hub;
 // - after helping to unmask a round, the pod joins no other group of that or an earlier round, because two sums over
 //   nearly the same members would reveal their difference.
-import { rm } from 'node:fs/promises'
-
 import { CRYPTOGRAPHY, type WithCryptography } from '#federation/privacy/masking/cryptography.ts'
 import { getGroupId, hasEntry, type Scope } from '#federation/privacy/masking/group.ts'
 import type { MaskEncoding } from '#federation/privacy/masking/integers.ts'
@@ -13,6 +11,7 @@ import { answerUnmasking } from '#federation/privacy/masking/member.ts'
 import { Group, MaskingError, type Share } from '#federation/privacy/masking/messages.ts'
 import type { MaskTask, ParticipantMessage } from '#federation/wire/generated/tributary.ts'
 import { computeFileDigest } from '#util/digest.ts'
+import { rm } from '#util/files/calls.ts'
 import { retryOnFullDisk } from '#util/files/reclaim-space.ts'
 
 import type { FinishedUpdate, Outbox } from '../outbox/outbox.ts'

@@ -10,6 +10,28 @@ export async function mkdir(path: string): Promise<string | undefined> {
   return isScratch(path) ? blocking.mkdirSync(path, options) : await pooled.mkdir(path, options)
 }
 
+/** The methods of a FileHandle that such code uses. */
+export interface OpenFile extends AsyncDisposable {
+  read(into: Uint8Array, offset: number, length: number, position: number): Promise<{ bytesRead: number }>
+  writeFile(bytes: Uint8Array): Promise<void>
+}
+
+export async function open(path: string, flags: 'r' | 'w'): Promise<OpenFile> {
+  if (!isScratch(path)) return await pooled.open(path, flags)
+  const descriptor = blocking.openSync(path, flags)
+  return {
+    read: (...range) => Promise.resolve({ bytesRead: blocking.readSync(descriptor, ...range) }),
+    writeFile(bytes) {
+      blocking.writeFileSync(descriptor, bytes)
+      return Promise.resolve()
+    },
+    [Symbol.asyncDispose]() {
+      blocking.closeSync(descriptor)
+      return Promise.resolve()
+    },
+  }
+}
+
 export async function readdir(path: string): Promise<string[]> {
   return isScratch(path) ? blocking.readdirSync(path) : await pooled.readdir(path)
 }

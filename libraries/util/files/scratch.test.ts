@@ -6,6 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 
 import { readFileBounded } from './bounded.ts'
+import { open } from './calls.ts'
 import { fsyncPath, writeDurably } from './durable.ts'
 import { getFileSize, listDirectory, readRecord, removeTree, writeRecord } from './records.ts'
 import { isScratch, markScratch } from './scratch.ts'
@@ -53,6 +54,18 @@ describe.each([
     await removeTree(join(dir.path, 'a'))
     expect([await readRecord(path, z.int()), await getFileSize(path)]).toEqual([undefined, undefined])
     expect(await readdir(dir.path)).toEqual([])
+  })
+
+  it('are written in parts, and read from a position', async () => {
+    await using dir = await createDir()
+    using _mark = mark(dir.path)
+    const path = join(dir.path, 'file')
+    await expect(open(path, 'r')).rejects.toThrow('ENOENT')
+    await using target = await open(path, 'w')
+    for (const part of [Uint8Array.of(1, 2), Uint8Array.of(3)]) await target.writeFile(part)
+    await using source = await open(path, 'r')
+    const bytes = new Uint8Array(3)
+    expect([(await source.read(bytes, 0, 3, 1)).bytesRead, ...bytes]).toEqual([2, 2, 3, 0])
   })
 
   it('are not read beyond a limit', async () => {

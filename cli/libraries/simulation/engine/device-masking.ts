@@ -1,7 +1,7 @@
 // A virtual device's side of secure aggregation: the training pod's steps, scheduled in virtual time. Only the masked
 // update takes time and counts as traffic; keys and shares do not.
 import { basename, dirname, join } from 'node:path'
-import { type Session, SessionStore } from '#edge-agent/trainer/masking/session.ts'
+import { type MaskingRecord, type Session, SessionStore } from '#edge-agent/trainer/masking/session.ts'
 import {
   type MaskedUpload,
   type StepContext,
@@ -35,21 +35,29 @@ export interface MaskingParts extends WithCryptography {
   readonly report: (message?: ParticipantMessage) => Promise<void>
 }
 
-/** The masks cancel, so the rounding is the only randomness that reaches the result. */
-class RepeatableStore extends SessionStore {
+/** A virtual device never restarts, so its record stays in memory. */
+class SimulatedStore extends SessionStore {
   readonly #parts: MaskingParts
+  #record: MaskingRecord = { unmaskedRound: 0, session: undefined }
 
   constructor(parts: MaskingParts) {
     super(join(dirname(parts.updateFolder), 'masking', parts.node))
     this.#parts = parts
   }
 
-  override async save(session: Session): Promise<void> {
-    const seed = this.#parts.secrets.derive('rounding', this.#parts.node, session.update.round)
-    await super.save({
-      ...session,
-      secrets: { ...session.secrets, roundingSeed: seed.toString('base64url') },
-    })
+  override read(): Promise<MaskingRecord> {
+    return Promise.resolve(this.#record)
+  }
+
+  override save(session: Session): Promise<void> {
+    const { round } = session.update
+    // The masks cancel, so the rounding is the only randomness that reaches the result.
+    const roundingSeed = this.#parts.secrets.derive('rounding', this.#parts.node, round).toString('base64url')
+    this.#record = {
+      unmaskedRound: Math.max(this.#record.unmaskedRound, session.survivors ? round : 0),
+      session: { ...session, secrets: { ...session.secrets, roundingSeed } },
+    }
+    return Promise.resolve()
   }
 }
 
@@ -79,7 +87,7 @@ export class DeviceMasking {
     this.#context = {
       campaign: uid,
       node,
-      store: new RepeatableStore(parts),
+      store: new SimulatedStore(parts),
       encoding: getMaskEncoding(protection),
       identitySecret: secrets.getIdentitySecret(node),
       operatorKey: secrets.certifier.publicKey,

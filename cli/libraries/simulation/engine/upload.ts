@@ -1,6 +1,5 @@
 // Submits a finished update to the hub. The hub validates the update like a real upload, except for its digest: no
 // transfer could have changed the bytes since the device hashed them.
-import { copyFile } from 'node:fs/promises'
 import type { Kernels } from '#kernels/kernels.ts'
 import type { Clock } from '#util/clock.ts'
 import { toVerdict } from '#federation/aggregation/check-update.ts'
@@ -82,7 +81,8 @@ export async function submitMaskedUpdate(
   try {
     assertMaskedAcceptable(target, group, announced)
     await makeDirectory(target.directory)
-    await copyFile(path, updateFilePath(target.directory, digest))
+    // A device that is asked for the file again writes it again.
+    await rename(path, updateFilePath(target.directory, digest))
     await acceptMasked(target, group, announced, clock.now())
   } catch (error) {
     if (!(error instanceof RequestError && error.kind === 'gone')) throw error
