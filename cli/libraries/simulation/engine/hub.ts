@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import type { Logger } from 'pino'
 import { Registry } from 'prom-client'
 import { Latch } from '#util/latch.ts'
+import { memoizeText } from '#util/memoize.ts'
 import type { Kernels } from '#kernels/kernels.ts'
 import type { Clock } from '#util/clock.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
@@ -17,7 +18,12 @@ import type { Stages } from '#federation/coordinator/campaign/stages.ts'
 import { hubMetrics } from '#federation/coordinator/server/metrics.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
-import { ModelState, ModelState_Phase as Phase, ModelVersion } from '#federation/wire/generated/tributary.ts'
+import {
+  type CampaignPlan,
+  ModelState,
+  ModelState_Phase as Phase,
+  ModelVersion,
+} from '#federation/wire/generated/tributary.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
 import type { BaseVersion } from '#hub/campaigns/survey-phase.ts'
 
@@ -112,6 +118,8 @@ function gateStages(stages: HubStages, gate: Latch): Stages {
 function createHubClient(campaigns: Campaigns, ledger: NodeLedger, clock: Clock): HubClient {
   const noModels = (): Promise<never> => Promise.reject(new Error('simulations have no model registry'))
   let published: { readonly round: number; readonly version: number } | undefined
+  // The operator sends a round's plan again in each of its reconciles.
+  const validate = memoizeText((plan) => validateCampaignPlan(JSON.parse(plan) as CampaignPlan))
   return {
     applyModel: noModels,
     deleteModel: noModels,
@@ -123,7 +131,7 @@ function createHubClient(campaigns: Campaigns, ledger: NodeLedger, clock: Clock)
     },
     getModel: (uid) => Promise.resolve(ModelState.fromPartial({ uid, phase: Phase.READY })),
     applyCampaign: async (plan) => {
-      await campaigns.apply(validateCampaignPlan(plan))
+      await campaigns.apply(validate(JSON.stringify(plan)))
     },
     getCampaign: (uid) => {
       const campaign = campaigns.get(uid)
