@@ -22,10 +22,12 @@ export async function evaluateForest(
     const predictions = predictBlock(block, forest, manifest)
     const labels = y.subarray(first * perRow, end * perRow)
     const size = predictions.length / labels.length
+    // A view for each row would cost more than the row's loss.
+    const own = new Array<number>(size).fill(0)
     labels.forEach((label, index) => {
       if (Number.isNaN(label) || (label < 0 && y instanceof Int32Array)) return
       const weight = (weights?.[first + Math.floor(index / perRow)] ?? 1) / perRow
-      const own = predictions.subarray(index * size, (index + 1) * size)
+      for (let at = 0; at < size; at++) own[at] = predictions[index * size + at] as number
       if (rows.shape.loss === 'Squared') addNumber(totals, (own[0] ?? 0) - label, weight, forest)
       else addClass(totals, own, label, [weight, forest.classWeights[label] ?? 1])
     })
@@ -78,14 +80,16 @@ function addNumber(totals: Totals, error: number, weight: number, { labelScale }
  */
 function addClass(
   totals: Totals,
-  logits: Float32Array,
+  logits: readonly number[],
   label: number,
   [weight, classWeight]: readonly [number, number],
 ): void {
   const isSingle = logits.length === 1
-  const all = isSingle ? [0, logits[0] ?? 0] : [...logits]
-  const largest = Math.max(...all)
-  const total = all.reduce((powers, logit) => powers + Math.exp(logit - largest), 0)
+  const all = isSingle ? [0, logits[0] ?? 0] : logits
+  let largest = -Infinity
+  for (const logit of all) largest = Math.max(largest, logit)
+  let total = 0
+  for (const logit of all) total += Math.exp(logit - largest)
   const ofLabel = isSingle ? label * (all[1] ?? 0) : (all[label] ?? 0)
   totals.loss += weight * classWeight * (largest + Math.log(total) - ofLabel)
   if (all.indexOf(largest) === (isSingle ? Number(label > 0.5) : label)) totals.correct += weight
