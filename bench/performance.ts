@@ -176,7 +176,10 @@ export const PERFORMANCE: Page = {
         'Memory includes each runtime. Sites: four sites have mostly one of two classes, from 20,000 generated rows or ' +
         'scikit-learn’s breast cancer table. Tributary runs `init --model trees` and `simulate`, with masks and early ' +
         'stopping. Flower’s bagging function joins 100 rounds of XGBoost’s trees in one process, without a wire or ' +
-        'an evaluation, **which favors its time**. Neither side’s bytes include keys or headers.',
+        'an evaluation, **which favors its time**. Neither side’s bytes include keys or headers. ' +
+        '`simulate` skips the cryptography of masks. Script: on four such sites, the bundled CLI runs `init` and `simulate` ' +
+        'with its verdict, and evaluates every round. The script reads the files with NumPy, grows 100 trees on the pooled ' +
+        'rows and on each site, and scores each model once. Both count whole processes, best of three runs.',
     },
     asynchronous: { text: 'Both strategies are Tributary’s.' },
     selection: {

@@ -1,4 +1,4 @@
-"""The data and the peers of bench/trees: XGBoost on one node, and Flower's XGBoost bagging on several."""
+"""The data and the peers of bench/trees: XGBoost on one node, Flower's XGBoost bagging, and a user's script."""
 
 import json
 import resource
@@ -43,11 +43,11 @@ def time_node(directory: Path, columns: int, trees: int) -> dict[str, float]:
     return {"seconds": seconds, "megabytes": megabytes, "accuracy": accuracy}
 
 
-def write_sites(directory: Path, name: str) -> None:
+def write_sites(directory: Path, name: str, rows: int) -> None:
     """Writes a quarter of the rows as test.csv. Two sites get most rows of each of the two classes."""
     from sklearn.datasets import load_breast_cancer
 
-    x, y = load_breast_cancer(return_X_y=True) if name == "cancer" else generate(20_000, 20)
+    x, y = load_breast_cancer(return_X_y=True) if name == "cancer" else generate(rows, 20)
     random = np.random.default_rng(0)
     side = np.where(random.random(len(y)) < SKEW, y, 1 - y)
     site = side + 2 * random.integers(SITES // 2, size=len(y))
@@ -88,12 +88,26 @@ def bag(directory: Path, rounds: int) -> dict[str, float]:
     return {"seconds": seconds, "accuracy": accuracy, "sent": sent, "fetched": fetched}
 
 
+def compare(directory: Path, trees: int) -> dict[str, float]:
+    """Asks what a user's script would ask: is a model of the pooled rows better than each site's own?"""
+    sites = [np.loadtxt(directory / f"site{index}.csv", delimiter=",", skiprows=1) for index in range(SITES)]
+    test = read_table(directory / "test.csv")
+    accuracies: list[float] = []
+    for rows in [np.concatenate(sites), *sites]:
+        table = xgboost.DMatrix(rows[:, :-1], rows[:, -1], nthread=1)
+        model = xgboost.train({**SETTINGS, "objective": "binary:logistic"}, table, trees)
+        accuracies.append(float(((model.predict(test) > 0.5) == test.get_label()).mean()))
+    return {"accuracy": accuracies[0], "alone": max(accuracies[1:])}
+
+
 def main(command: str, path: str, *others: str) -> None:
     directory = Path(path)
     if command == "write-node":
         write_node(directory, *map(int, others))
     elif command == "write-sites":
-        write_sites(directory, *others)
+        write_sites(directory, others[0], int(others[1]))
+    elif command == "compare":
+        print(json.dumps(compare(directory, *map(int, others))))
     else:
         print(json.dumps((time_node if command == "time-node" else bag)(directory, *map(int, others))))
 
