@@ -56,8 +56,8 @@ it.each(['--model trees', '--model linear'])(
     const cases = real.rows.filter(([label]) => label === 'fail').length
     const toRatio = (rows: string[][]): number => sumBy(rows, ([, , fail]) => Number(fail)) / cases
     expect(Math.abs(toRatio(real.rows) - 1)).toBeLessThan(0.2)
-    const { calibration = [] } =
-      (await readRuns(join(dir, 'f'))).sources[0]?.verdict?.explanation?.twoClasses ?? {}
+    const { verdict } = { ...(await readRuns(join(dir, 'f'))).sources[0] }
+    const { calibration = [] } = verdict?.explanation?.twoClasses ?? {}
     expect(sumBy(calibration, ({ predicted }) => predicted) / calibration.length).toBeLessThan(0.05)
 
     editCampaign('storeClassWeights: true', '')
@@ -96,6 +96,11 @@ it('says that the newest rows are not learned, and learns them in a refit', asyn
     'f',
     'f',
   ])
+
+  // The refit's later border must not carry over to the folder's next campaign.
+  const path = join(dir, 'f/manifests/federated-round.yaml')
+  writeFileSync(join(dir, 'f/manifests/g.yaml'), readFileSync(path, 'utf8').replace('name: f', 'name: g'))
+  expect(await run('simulate f --skip-alone --refit')).toMatch(/\nparameters +(\w+) +\1\n/)
 
   editCampaign('split: Tail', 'split: Tail\n    holdoutFraction: 0.01')
   expect(await run('simulate f --refit', 2)).toContain('--refit: f cannot have a refit')

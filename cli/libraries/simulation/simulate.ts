@@ -78,6 +78,7 @@ export async function simulate(prepared: SimulationInput, options: SimulationOpt
       await judgeRun(outcome, own, merges, options)
       await rm(directory, { recursive: true, force: true })
       const refit = options.refits ? await simulateRefit({ ...shared, ...own }, outcome) : undefined
+      pools.noteHoldout((refit ?? outcome).round.spec)
       outcomes.push({ ...pools.dropKnownWarnings(outcome), refit })
     }
     return outcomes
@@ -168,6 +169,8 @@ class TrainerPoolCache {
   readonly #scratchDir: string
   readonly #warned = new Set<string>()
   #last: (LoadedPool & { readonly dataset: string }) | undefined
+  /** The evaluation.holdoutFraction that the pool's threads have used last. */
+  #holdout = 1
 
   constructor(prepared: SimulationInput, options: SimulationOptions, scratchDir: string) {
     this.#scratchDir = scratchDir
@@ -195,10 +198,19 @@ class TrainerPoolCache {
       for (const [name, own] of scored) if (evaluators.has(name)) data.set(name, own)
       const pool = new TrainerPool(this.#choosePool(data), data, test?.table)
       this.#last = { dataset, data, test, pool }
+    } else if (round.spec.evaluation.holdoutFraction > this.#holdout) {
+      // Like a pod, a thread never moves the border of a Tail split back in time.
+      const { data, test, pool } = this.#last
+      await pool.close()
+      this.#last = { dataset, data, test, pool: new TrainerPool(this.#choosePool(data), data, test?.table) }
     }
     const { data, pool, test } = this.#last
     const devices = buildDevices(this.#prepared, new Map([...candidates, ...evaluators]), data)
     return { data, pool, test, devices, evaluators: new Set(evaluators.keys()) }
+  }
+
+  noteHoldout({ evaluation }: FederatedRoundSpec): void {
+    this.#holdout = evaluation.holdoutFraction
   }
 
   #choosePool(data: LoadedPool['data']): ConstructorParameters<typeof TrainerPool>[0] {
