@@ -34,7 +34,7 @@ export function listModelNotes(model: ModelDescription, campaigns: Campaigns): s
     classWeights &&
       'the probabilities are corrected for the class weights, but the prediction is not, so it may name a rare class that is not the most probable',
     roughWeights &&
-      `the held-out samples had fewer than ${MIN_MEASURED_CASES} of a class, so the correction was not measured, and may halve its probabilities; raise evaluation.holdoutFraction`,
+      `that correction is a guess, and can be off by half; to measure it, a campaign must hold out ${MIN_MEASURED_CASES} samples of each class, and more than a refit's 1 %`,
     isWeighted &&
       !classWeights &&
       'the folder has a campaign with training.classWeights, but the model does not store them, so its probabilities overstate a rare class; for real ones, train it with training.storeClassWeights: true',

@@ -538,7 +538,7 @@ describe('the command', () => {
     const guide = readFileSync(new URL('../../docs/guides/predictions.md', import.meta.url), 'utf8')
     const [, program = ''] = /### In Python.*?```python\n(.*?)```/s.exec(guide) ?? []
     const path = write('new.csv', 'plan,age,calls\npro,-31.5,1\nbasic,52,\nplus,80,-9\nbasic,18,30\n')
-    const weighted = withClassWeights(CHURN, [1, 1, 1], [0.5, 9, 2])
+    const weighted = withClassWeights(CHURN, { trained: [1, 1, 1], measured: [0.5, 9, 2], continues: true })
     const { rows } = await run(weighted, path)
     const { stdout } = await promisify(execFile)(python, ['-c', program], { cwd: dir })
     const printed = stdout

@@ -1,9 +1,10 @@
 // Checks that a folder's campaigns can have a refit, and reports its result.
+import { findCondition } from '#crds/common/find-condition.ts'
 import { publishesModel } from '#crds/federated-round/spec-access.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { isBetter } from '#federation/metrics/settings.ts'
+import { isBetter, REFIT_HOLDOUT } from '#federation/metrics/settings.ts'
 import { chooseMetric } from '#insights/verdict/from-campaign.ts'
-import { findRefitObstacle, REFIT_HOLDOUT } from '#insights/refit.ts'
+import { findRefitObstacle } from '#insights/refit.ts'
 import { findCampaignModel } from '#local/folder/campaign-model.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import type { RunResult } from '#simulation/engine/engine.ts'
@@ -32,11 +33,10 @@ export function formatRefit({ name, final: first, refit }: RunResult): string[] 
   const tested = Object.entries({ 'first campaign': first?.test, refit: final?.test }).flatMap(
     ([label, metrics]) => (metrics ? `  test set, ${label}: ${formatScores(metrics)}` : []),
   )
-  const cause =
-    round.status?.phase === 'Completed' ? "It did not beat the first on the evaluators' data" : 'It failed'
+  const cause = findCondition(round, 'Improved')?.message ?? 'it failed'
   const result = final?.model
     ? `It trained ${countOf(final.round, 'round')} on ${100 - 100 * REFIT_HOLDOUT} % of each node's samples. The verdict and the held-out metrics are the first campaign's.`
-    : `${cause}, so the model is that of the first campaign.`
+    : `The model is that of the first campaign, because the refit published none: ${cause}`
   return [
     `\nRefit of ${name}:`,
     `  ${result}`,

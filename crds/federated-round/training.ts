@@ -139,6 +139,16 @@ export const Training = z
     'Local training settings. Required to train with the built-in engine. A container trainer receives loss, optimizer, the scheduled learning rate, epochs, batchSize and seed. Task Evaluation may set loss, output, batchSize, threads and seed. Immutable.',
   )
 
+export const hasClassWeights = (training: z.output<typeof Training> | undefined): boolean =>
+  (training?.classWeights ?? 'Equal') !== 'Equal'
+
+/** The probabilities are real all the same, so this is no error. */
+export function trainingWarnings(training: z.output<typeof Training> | undefined): string[] {
+  return training?.storeClassWeights && !hasClassWeights(training)
+    ? ['spec.training.storeClassWeights: it has no effect without classWeights; remove it']
+    : []
+}
+
 export const Evaluation = z
   .object({
     holdoutFraction: z

@@ -28,6 +28,10 @@ export async function publish(parts: PublishParts, output: WriteOutput): Promise
   const manifest = readManifest(descriptor)
   const published = await publishModel(await readFile(parts.model), manifest, parameters)
   const described = manifest.loss.type === 'Model' ? withClassThreshold(published) : published
-  const weighted = withClassWeights(described, manifest.classWeights, parts.classWeights)
+  const weighted = withClassWeights(described, {
+    trained: manifest.classWeights,
+    measured: parts.classWeights,
+    continues: true,
+  })
   return finish(withTfliteForm(withAnomalyThreshold(weighted, parts.anomalyThreshold)))
 }

@@ -1,10 +1,7 @@
 // A refit repeats a completed campaign on nearly all samples, with the number of rounds that proved best. Pure.
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { getCampaignType, getRounds } from '#crds/federated-round/spec-access.ts'
-import { MetricName } from '#federation/metrics/settings.ts'
-
-/** Every campaign holds out some samples. */
-export const REFIT_HOLDOUT = 0.01
+import { MetricName, REFIT_HOLDOUT } from '#federation/metrics/settings.ts'
 
 export const REFIT_SUFFIX = '-refit'
 

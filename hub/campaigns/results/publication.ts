@@ -7,7 +7,7 @@ import { parseTransfer } from '#federation/coordinator/plan/plan.ts'
 import { isPrivate } from '#federation/coordinator/plan/protection.ts'
 import type { FinishedRound } from '#federation/coordinator/store/results.ts'
 import { decodeDetails, findFinishedRound } from '#federation/coordinator/summary/finished-rounds.ts'
-import { readEvaluationSettings } from '#federation/metrics/settings.ts'
+import { readEvaluationSettings, REFIT_HOLDOUT } from '#federation/metrics/settings.ts'
 import { toMechanism } from '#federation/privacy/settings-from-spec.ts'
 import { getUnit } from '#federation/privacy/unit.ts'
 import type { Spending } from '../../models/lineage-privacy.ts'
@@ -54,8 +54,10 @@ export function findMeasuredWeights(
   plan: Campaign['plan'],
   { summary }: FinishedRound,
 ): number[] | undefined {
-  const { storesClassWeights } = { ...readEvaluationSettings(plan.training.local.evaluation) }
-  return storesClassWeights ? (decodeDetails(summary)?.classWeights ?? []) : undefined
+  const { evaluation, holdoutFraction } = plan.training.local
+  if (!readEvaluationSettings(evaluation)?.storesClassWeights) return undefined
+  // A single burst of cases can fill the newest hundredth of a log.
+  return holdoutFraction > REFIT_HOLDOUT ? (decodeDetails(summary)?.classWeights ?? []) : []
 }
 
 function getFormResults(plan: Campaign['plan'], { form }: FinishedRound): Publication['formResults'] {

@@ -20,7 +20,9 @@ export async function publishTrees(parts: PublishParts, output: WriteOutput): Pr
   const descriptor = await readTreeDescriptor(parts.manifest)
   const forest = decodeForest(descriptor.trees, await readFile(parts.parameters))
   const model = writeTrees(await readFile(parts.model), descriptor, forest)
-  return output(withClassWeights(model, forest.classWeights, parts.classWeights))
+  return output(
+    withClassWeights(model, { trained: forest.classWeights, measured: parts.classWeights, continues: false }),
+  )
 }
 
 /** @param base the version that the campaign started from */

@@ -47,7 +47,9 @@ export const DataDescription = z.object({
   classes: z.array(z.string()).optional(),
   /** By how much class weights have raised the odds of each class, if the campaign stores that. */
   classWeights: z.array(z.number().positive()).optional().catch(undefined),
-  /** Set if `classWeights` has a weight of the training whose effect was not measured. */
+  /** The weights that the training used. They tell a later campaign whether `classWeights` apply to it too. */
+  trainingWeights: z.array(z.number().positive()).optional().catch(undefined),
+  /** Set if one of `classWeights` is a guess. */
   roughWeights: z.boolean().optional(),
   /** A single-output model predicts class 1 when its output exceeds this value. */
   threshold: z.number().optional(),

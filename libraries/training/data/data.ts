@@ -221,9 +221,9 @@ function describeThresholds(model: Uint8Array, planned: PlannedData): DataDescri
 
 /** An imported version keeps its class weights too. Its outputs stay in their order, whatever the classes are called. */
 function keepClassWeights(model: Uint8Array, { classes }: PlannedData): DataDescription {
-  const { classWeights, roughWeights } = tryCall(() => descriptionIn(model)) ?? {}
+  const { classWeights, trainingWeights, roughWeights } = tryCall(() => descriptionIn(model)) ?? {}
   return classWeights && classWeights.length === (classes ?? classWeights).length
-    ? { classWeights, roughWeights }
+    ? { classWeights, trainingWeights, roughWeights }
     : {}
 }
 

@@ -6,26 +6,28 @@ import { describeClassWeights, withClassWeights } from './stored-weights.ts'
 
 const TRAINED = [0.5, 16]
 
+const BASE = { classWeights: [0.5, 4], trainingWeights: TRAINED }
+
 it.each([
-  { base: {}, measured: [0.61234, 12.345], stored: { classWeights: [0.612, 12.3] } },
-  { base: {}, measured: [], stored: { classWeights: TRAINED, roughWeights: true } },
-  { base: { classWeights: [1, 9] }, measured: [0, 0], stored: { classWeights: [1, 9] } },
-  { base: { classWeights: [1, 9] }, measured: [2, 3], stored: { classWeights: [2, 3] } },
-  { base: { classWeights: [1, 9] }, measured: undefined, stored: {} },
-  {
-    base: { classWeights: [1, 9], roughWeights: true },
-    measured: [],
-    stored: { classWeights: TRAINED, roughWeights: true },
-  },
-])('stores $stored for $measured after $base', ({ base, measured, stored }) => {
-  expect(describeClassWeights(base, TRAINED, measured)).toEqual(stored)
+  { base: {}, measured: [0.61234, 12.345], weights: [0.612, 12.3] },
+  { base: {}, measured: [], weights: TRAINED, rough: true },
+  { base: BASE, measured: [2, 3], weights: [2, 3] },
+  { base: BASE, measured: [0, 0], weights: [0.5, 4] },
+  { base: BASE, measured: [], continues: true, weights: [0.5, 8], rough: true },
+  { base: { ...BASE, roughWeights: true }, measured: [], weights: TRAINED, rough: true },
+  { base: { ...BASE, trainingWeights: [0.9, 5] }, measured: [], weights: TRAINED, rough: true },
+  { base: BASE, measured: undefined, weights: undefined },
+])('stores $weights for $measured after $base', ({ base, measured, continues = false, weights, rough }) => {
+  const { classWeights, roughWeights } = describeClassWeights(base, { trained: TRAINED, measured, continues })
+  expect([classWeights, roughWeights]).toEqual([weights, rough])
 })
 
 it('keeps the weights of an imported version, and removes them in a campaign without any', () => {
   const data = JSON.stringify({ classes: ['ok', 'fail'] })
   const plain = applyDataSettings(modelBytes(MLP), data)
-  expect(withClassWeights(plain, TRAINED, undefined)).toBe(plain)
-  const weighted = withClassWeights(plain, TRAINED, [1, 9])
-  expect(descriptionIn(applyDataSettings(weighted, data))?.classWeights).toEqual([1, 9])
-  expect(withClassWeights(weighted, undefined, undefined)).toEqual(plain)
+  const unstored = { trained: TRAINED, measured: undefined, continues: true }
+  expect(withClassWeights(plain, unstored)).toBe(plain)
+  const weighted = withClassWeights(plain, { ...unstored, measured: BASE.classWeights })
+  expect(descriptionIn(applyDataSettings(weighted, data))).toMatchObject(BASE)
+  expect(withClassWeights(weighted, unstored)).toEqual(plain)
 })

@@ -3,37 +3,62 @@ import { type DataDescription, descriptionIn, withDescription } from './data-des
 
 /** The exact weights would give away each class's count. */
 const DIGITS = 3
+/** Two campaigns have weighted the classes alike if no weight differs by more than this factor. */
+const MAX_CHANGE = 1.5
+
+export interface WeightedTraining {
+  /** Absent or empty if all classes weighed the same. */
+  readonly trained: Iterable<number> | undefined
+  /** Absent if the campaign stores no weights. A class that was not measured has 0, or no entry. */
+  readonly measured: readonly number[] | undefined
+  /** Whether the campaign has trained the base version further, instead of replacing it. */
+  readonly continues: boolean
+}
+
+type StoredWeights = Pick<DataDescription, 'classWeights' | 'trainingWeights' | 'roughWeights'>
 
 /**
- * A class that was not measured keeps its weight in `base`, as in a refit, or else gets that of its training.
- * @param trained absent or empty if all classes weighed the same
- * @param measured 0 or missing for such a class; absent if the campaign stores no weights
+ * A class that was not measured, as in a refit, takes the effect that the same training had in `base`. In a model that
+ * trains on, the effect grows towards the full weight, so half of that way is a guess. Without such a base, the guess
+ * is the full weight.
  */
 export function describeClassWeights(
   base: DataDescription | undefined,
-  trained: Iterable<number> = [],
-  measured?: readonly number[],
-): Pick<DataDescription, 'classWeights' | 'roughWeights'> {
+  { trained = [], measured, continues }: WeightedTraining,
+): StoredWeights {
   const nominal = [...trained]
-  if (!measured || nominal.length === 0) return { classWeights: undefined, roughWeights: undefined }
+  if (!measured || nominal.length === 0)
+    return { classWeights: undefined, trainingWeights: undefined, roughWeights: undefined }
+  const effects = findEffects(base, nominal)
+  const guess = (weight: number, index: number): number =>
+    weight * (effects?.[index] ?? 1) ** (continues ? 0.5 : 1)
   const isMeasured = (index: number): boolean => (measured[index] ?? 0) > 0
-  const isKept = base?.classWeights !== undefined && !base.roughWeights
-  const choose = (weight: number, index: number): number =>
-    (isMeasured(index) ? measured[index] : isKept ? base.classWeights?.[index] : undefined) ?? weight
+  const round = (weight: number): number => Number(weight.toPrecision(DIGITS))
+  const isKnown = (effects !== undefined && !continues) || nominal.every((_, index) => isMeasured(index))
   return {
-    classWeights: nominal.map(choose).map((weight) => Number(weight.toPrecision(DIGITS))),
-    roughWeights: isKept || nominal.every((_, index) => isMeasured(index)) ? undefined : true,
+    classWeights: nominal.map((weight, index) =>
+      round(isMeasured(index) ? (measured[index] ?? 1) : guess(weight, index)),
+    ),
+    trainingWeights: nominal.map(round),
+    roughWeights: isKnown ? undefined : true,
   }
 }
 
+/** Returns each measured weight as a share of the training's, unless `base` was trained with other weights. */
+function findEffects(base: StoredWeights = {}, nominal: readonly number[]): number[] | undefined {
+  const { classWeights = [], trainingWeights = [], roughWeights } = base
+  const isAlike = nominal.every(
+    (weight, index) => Math.abs(Math.log(weight / (trainingWeights[index] ?? NaN))) <= Math.log(MAX_CHANGE),
+  )
+  return isAlike && !roughWeights
+    ? classWeights.map((weight, index) => weight / (trainingWeights[index] ?? 1))
+    : undefined
+}
+
 /** Sets or removes the weights that a new version has inherited from its base. Without a change, it returns `model`. */
-export function withClassWeights(
-  model: Uint8Array,
-  trained: Iterable<number> | undefined,
-  measured: readonly number[] | undefined,
-): Uint8Array {
+export function withClassWeights(model: Uint8Array, training: WeightedTraining): Uint8Array {
   const base = descriptionIn(model)
-  const weights = describeClassWeights(base, trained, measured)
+  const weights = describeClassWeights(base, training)
   return (weights.classWeights ?? base?.classWeights)
     ? withDescription(model, { ...base, ...weights })
     : model

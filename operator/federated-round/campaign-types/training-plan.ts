@@ -3,7 +3,7 @@ import * as z from 'zod'
 import { flattenUnion } from '#crds/common/unions.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getRounds, getCampaignType } from '#crds/federated-round/spec-access.ts'
-import { Training } from '#crds/federated-round/training.ts'
+import { hasClassWeights, Training } from '#crds/federated-round/training.ts'
 import type { SettingsField } from '#federation/campaign-types.ts'
 import type { EvaluationSettings } from '#federation/metrics/settings.ts'
 import { resolveProtection } from '#federation/privacy/settings-from-spec.ts'
@@ -64,7 +64,7 @@ export function buildTrainingPlan(subject: PlanSubject, revision: number, engine
 
 function buildEvaluationSettings({ campaign: { spec }, model }: PlanSubject): EvaluationSettings {
   const { evaluation, until, survey, training } = spec
-  const stores = training?.storeClassWeights === true && (training.classWeights ?? 'Equal') !== 'Equal'
+  const stores = training?.storeClassWeights === true && hasClassWeights(training)
   const also = [...(until ? [until.metric] : []), ...(stores ? ['auc'] : [])]
   return {
     ...(evaluation.metrics && { metrics: evaluation.metrics }),

@@ -1,6 +1,6 @@
 // Makes the sentence and the table of a verdict, for the terminal, the dashboard and the report. Pure.
+import { REFIT_HOLDOUT } from '#federation/metrics/settings.ts'
 import { formatList } from '#util/text/shorten.ts'
-import { REFIT_HOLDOUT } from '../refit.ts'
 import { listEvaluatorNotes } from './describe-evaluators.ts'
 import { describeBaseline, listSentences } from './describe-sentence.ts'
 import { type Effect, findEffect, hasOwnScores, lacksOwnScores, listNodeRows, sortNodes } from './effects.ts'

@@ -3,6 +3,7 @@ import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { trainingWarnings } from '#crds/federated-round/training.ts'
 import { untilWarnings } from '#crds/federated-round/until.ts'
 import { isTributaryManifest, validate } from '#crds/validation/validate.ts'
 import {
@@ -89,8 +90,11 @@ function advise({ path, hasTooManyItems, unknown }: FieldError): string {
 
 function getWarnings({ kind, spec }: Fields): string[] {
   if (kind === 'FederatedRound' && spec) {
-    const { until, trainer } = spec as FederatedRoundSpec
-    return until ? untilWarnings(until, trainer?.container?.metrics) : []
+    const { until, trainer, training } = spec as FederatedRoundSpec
+    return [
+      ...(until ? untilWarnings(until, trainer?.container?.metrics) : []),
+      ...trainingWarnings(training),
+    ]
   }
   return kind === 'DeviceProfile' && spec ? profileWarnings(spec as DeviceProfileSpec) : []
 }
