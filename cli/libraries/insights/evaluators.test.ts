@@ -49,7 +49,7 @@ describe('the verdict of a campaign that only evaluators evaluate', () => {
     expect(sentence).toContain(RESULT + decision)
     expect(notes.join().includes('slightly optimistic')).toBe(isOptimistic)
     expect(verdict.overall).toEqual({ samples: 600, start: 0.7, federated: 0.8 })
-    expect(summarizeCampaign({ record: record(live, []) })).toEqual(verdict)
+    expect(summarizeCampaign({ record: record(live, []) })).toEqual({ ...verdict, heldOut: undefined })
   })
 
   it('says nothing of publishing while the campaign runs', () => {

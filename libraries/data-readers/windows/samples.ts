@@ -58,6 +58,8 @@ export interface SampleRows
     Omit<Rows, keyof TableInputs | 'origins' | 'times' | 'groups' | 'lastRow' | 'clockChanges'> {
   /** Start and end time of each sample in milliseconds. Absent if samples are plain rows in file order. */
   readonly spans?: Float64Array
+  /** Set if the rows have no times, so that `spans` only count rows. */
+  readonly isUntimed?: true
   /** The id of each sample's group. */
   readonly groups?: Float64Array
   readonly people?: Float64Array
@@ -142,6 +144,7 @@ function gatherSamples(table: Rows, settings: SampleSettings, delayedLabels?: De
     ...identifyRows(table.groups && gatherGroups(table.groups, cut), settings),
     ...traceHeldValues(table, cut, spans, settings),
     spans,
+    ...(!table.times && { isUntimed: true }),
   }
 }
 

@@ -22,7 +22,8 @@ export function findAlarms(confusion: Explanation['confusion'] = []): Alarms | u
 }
 
 /** Under `privacy`, only the test set has a confusion matrix. */
-export function describeAlarms({ alarms: own, explanation, scoredOn, seeds }: ShownVerdict): string[] {
+export function describeAlarms(verdict: ShownVerdict): string[] {
+  const { alarms: own, explanation, scoredOn, seeds, weights } = verdict
   const counts = own ?? findAlarms(explanation?.confusion)
   if (!counts) return []
   const { name, cases, alarms, found } = counts
@@ -30,5 +31,7 @@ export function describeAlarms({ alarms: own, explanation, scoredOn, seeds }: Sh
   const finds = `On ${samples}${seeds ? ' of the first seed' : ''}, the model finds ${found} of ${cases} in the rare class "${name}"`
   const wrong = alarms - found
   const worth = `${wrong} of its ${alarms} alarms ${wrong === 1 ? 'is' : 'are'} false`
-  return [`${finds}, and ${alarms === 0 ? 'it raises no alarm' : worth}.`]
+  return [
+    `${finds}, and ${alarms === 0 ? 'it raises no alarm' : worth}${weights ? ', counting samples by their weight' : ''}.`,
+  ]
 }

@@ -143,7 +143,7 @@ function describeTestSet(verdict: ShownVerdict): string {
   const effect = COMPARISONS[findEffect(overall.overAlone, verdict) ?? 'Unknown']
   const shortfall = describeShortfall(verdict, overall)
   const warning = shortfall ? `${shortfall} ${nameBaseline(verdict, overall)}, and it is ` : ''
-  return `on the test set, which includes conditions that a node never saw, the federated model is ${warning}${effect} a node's own: ${describeScores(verdict, overall)}${describeMean(verdict)}`
+  return `on the test set, which can include conditions that a node never saw, the federated model is ${warning}${effect} a node's own: ${describeScores(verdict, overall)}${describeMean(verdict)}`
 }
 
 /** Held-out samples come only from the nodes that also trained alone, and that have enough of them. */

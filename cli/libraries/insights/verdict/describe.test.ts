@@ -47,7 +47,7 @@ describe('the sentence', () => {
     ],
     [
       verdict(scores(0.8, 0.03), { ...mixed, scoredOn: 'TestSet' }),
-      "These results do not show whether federating helped on the nodes' own data. On the test set, which includes conditions that a node never saw, the federated model is better than a node's own: accuracy is 90.0 % federated and 80.0 % alone.",
+      "These results do not show whether federating helped on the nodes' own data. On the test set, which can include conditions that a node never saw, the federated model is better than a node's own: accuracy is 90.0 % federated and 80.0 % alone.",
     ],
     [
       verdict({ federated: 0.9 }, { notCompared: 'Cluster', coverage: { nodes: 6, eligible: 8 } }),
@@ -124,7 +124,7 @@ describe('beside a test set', () => {
   it('judges each node on its own samples, and names the setting to try', () => {
     const { sentence, rows, nextSteps, notes } = describeVerdict({ ...facts, own: scores(0.96, 0.03) })
     expect(sentence).toBe(
-      "Federating hurt on the nodes' own data (accuracy is 90.0 % federated and 96.0 % alone on 2 of 3 eligible nodes), and it hurt north and may have hurt south. On the test set, which includes conditions that a node never saw, the federated model is better than a node's own: accuracy is 90.0 % federated and 60.0 % alone.",
+      "Federating hurt on the nodes' own data (accuracy is 90.0 % federated and 96.0 % alone on 2 of 3 eligible nodes), and it hurt north and may have hurt south. On the test set, which can include conditions that a node never saw, the federated model is better than a node's own: accuracy is 90.0 % federated and 60.0 % alone.",
     )
     expect(rows.map(({ cells }) => [cells.node, cells.alone, cells.effect].join('|'))).toEqual([
       'north|97.0 %|hurt',

@@ -2,24 +2,23 @@
 // A node alone needs no strategy and, because it shares nothing, no privacy.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { getBestMetric, getCampaignType, getSeed } from '#crds/federated-round/spec-access.ts'
+import { getCampaignType, getSeed } from '#crds/federated-round/spec-access.ts'
 import { roundSeed } from '#edge-agent/trainer/participant/seed.ts'
 import type { CampaignTypeName, TypesWith } from '#federation/campaign-types.ts'
-import { isBetter } from '#federation/metrics/settings.ts'
 import { type NodeEvaluation, summarizeEvaluations } from '#federation/metrics/summarize.ts'
 import type { Inputs } from '#insights/verdict/explanation.ts'
 import type { FederationVerdict } from '#insights/verdict/verdict.ts'
 import { RecordCache } from '#util/cache/record-cache.ts'
 import { getErrorMessage } from '#util/errors.ts'
-import { type SampleSource, TrainingDiverged } from '#training/index.ts'
 import { type DataDescription, descriptionIn } from '#training/data/data-description.ts'
 import { describeClassWeights } from '#training/data/stored-weights.ts'
-import type { AloneEngine, AloneRound, AloneSettings, Learner } from './alone-engine.ts'
+import type { AloneEngine, AloneRound, AloneSettings } from './alone-engine.ts'
+import { trainRounds } from './best-round.ts'
 import { collectEvidence, type Evidence } from './evidence.ts'
 import { type ImportanceJob, measureImportance } from './importance.ts'
 import { loadNetworkEngine } from './network-engine.ts'
 import {
+  type BlockParameters,
   evaluateBlocks,
   evaluateSamples,
   type Evaluator,
@@ -80,7 +79,11 @@ const ENGINES: Record<ComparedType, (settings: AloneSettings, model: Uint8Array)
   TreeTraining: loadTreeEngine,
 }
 
-type Models = Record<'alone' | 'federated', Float32Array> & { readonly start: Float32Array | undefined }
+interface Models {
+  readonly start: Float32Array | undefined
+  readonly alone: BlockParameters
+  readonly federated: Float32Array
+}
 type Others = Omit<Scored['blocks'], 'alone'>
 
 export class AloneTrainer {
@@ -111,12 +114,14 @@ export class AloneTrainer {
     const federated = await engine.getFederated(samples.training, rounds, signal)
     await using learner = await engine.openLearner(samples, signal)
     const evaluator = { trainer: learner.predictor, settings, signal }
-    const plan = { node: job.node, spec, rounds, patience: engine.patience, heldOut: samples.heldOut.source }
-    const { parameters: alone, warnings, count } = await trainRounds(plan, learner, evaluator)
+    const plan = { node: job.node, spec, rounds, patience: engine.patience, heldOut: samples.heldOut }
+    const { parameters: alone, byBlock, warnings, count } = await trainRounds(plan, learner, evaluator)
     const models = { start, alone, federated }
     const onTestSet = test && (await evaluateModels(test, models, evaluator, this.#onTestSet))
     if (!personal) this.#onTestSet = onTestSet?.blocks
-    const own = test?.anomalies ? undefined : await evaluateModels(samples.heldOut, models, evaluator)
+    const own = test?.anomalies
+      ? undefined
+      : await evaluateModels(samples.heldOut, { ...models, alone: byBlock }, evaluator)
     const scored = onTestSet ? { ...onTestSet, scoredOn: 'TestSet' as const } : (own as Scored)
     const usual = test?.anomalies
       ? [await evaluateSamples(test.source, alone, evaluator)]
@@ -151,11 +156,16 @@ export class AloneTrainer {
     const engine = await ENGINES[getCampaignType(spec).name as ComparedType](this.#settings, model)
     // As in the published version, so that the figures have the probabilities of `tributary predict`.
     const base = descriptionIn(model)
-    const description = { ...base, ...describeClassWeights(base, engine.classWeights, measuredWeights) }
+    const training = {
+      trained: engine.classWeights,
+      measured: measuredWeights,
+      continues: engine.start !== undefined,
+    }
+    const description = { ...base, ...describeClassWeights(base, training) }
     const shared = { engine, description, warnings: [] }
     try {
       const reading = { manifest: engine.manifest, cache: this.#cache, signal }
-      return { ...shared, test: test && (await openTestSet(test, reading)) }
+      return { ...shared, test: test && (await openTestSet(test, this.#settings.split, reading)) }
     } catch (error) {
       const warning = `the verdict uses held-out samples, because the test set does not fit: ${getErrorMessage(error)}`
       return { ...shared, test: undefined, warnings: [warning] }
@@ -171,54 +181,6 @@ function listRounds({ node, rounds }: AloneJob, { countRounds }: AloneEngine, se
       : rounds
   return all.map((each) => ({ ...each, seed: roundSeed(seed, each.round, node) }))
 }
-
-interface AlonePlan extends Pick<AloneEngine, 'patience'> {
-  readonly node: string
-  readonly spec: FederatedRoundSpec
-  readonly rounds: readonly AloneRound[]
-  readonly heldOut: SampleSource
-}
-
-/**
- * If the campaign's held-out samples decide which round it ends with, the node keeps its best round too.
- * `count` is the number of rounds that the node trained.
- */
-async function trainRounds(
-  { node, spec, rounds, heldOut, patience = Infinity }: AlonePlan,
-  { initial, train }: Learner,
-  evaluator: Evaluator,
-): Promise<{ parameters: Float32Array; warnings: string[]; count: number }> {
-  const metric = getRankingMetric(spec)
-  let parameters = initial
-  let best: { parameters: Float32Array; value: number; round: number } | undefined
-  const finish = (count: number, ...warnings: string[]) => ({
-    parameters: best?.parameters ?? parameters,
-    warnings,
-    count,
-  })
-  for (const each of rounds) {
-    const { round } = each
-    try {
-      parameters = await train(parameters, each)
-    } catch (error) {
-      if (!(error instanceof TrainingDiverged) || parameters === initial) throw error
-      return finish(
-        rounds.length,
-        `${node} diverged alone in round ${round}, so its score is that of an earlier round`,
-      )
-    }
-    if (metric === undefined) continue
-    const evaluation = await evaluateSamples(heldOut, parameters, evaluator)
-    const value = summarizeEvaluations([evaluation], evaluator.settings).metrics[metric]
-    if (value === undefined) continue
-    if (!best || isBetter(metric, value, best.value)) best = { parameters, value, round }
-    if (round - best.round >= patience) return finish(round)
-  }
-  return finish(rounds.length)
-}
-
-const getRankingMetric = (spec: FederatedRoundSpec): string | undefined =>
-  spec.publish === 'BestRound' || spec.until?.patience !== undefined ? getBestMetric(spec) : undefined
 
 /** @param known the results that do not depend on the node, if they have been computed */
 async function evaluateModels(

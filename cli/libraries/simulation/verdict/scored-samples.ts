@@ -12,6 +12,7 @@ import {
   type SplitOptions,
   type SurveyRequest,
 } from '#data-readers/sample-set.ts'
+import { isShuffled } from '#data-readers/split.ts'
 import { toSampleSet } from '#data-readers/table-set.ts'
 import { pickRows } from '#data-readers/windows/select.ts'
 import { evaluateWithStatistics } from '#federation/metrics/evaluate.ts'
@@ -80,7 +81,7 @@ export async function openNodeSamples(
   const inOrder = set.grows ? { spans: new Float64Array(2 * heldOut.count).map((_, at) => at >> 1) } : {}
   const { groups, count = 0 } = division.identity ?? {}
   const ofFiles = groups && { groups: pickRows(groups, count, division.heldOut) }
-  const dependence = { ...inOrder, ...(isTable ? findDependence(read, division.heldOut) : ofFiles) }
+  const dependence = { ...inOrder, ...(isTable ? findDependence(read, division.heldOut, split) : ofFiles) }
   return {
     training,
     summarize: async (request) => await set.summarize(split, request),
@@ -106,12 +107,13 @@ async function readNodeData(data: NodeData, { cache, signal }: Reading): Promise
 /** Throws if the test set does not fit the model. */
 export async function openTestSet(
   { table, anomalies: marks }: TestSet,
+  split: SplitOptions,
   { manifest, cache }: Reading,
 ): Promise<ScoredSamples | undefined> {
   if (!table) return undefined
   const store = new FileStore({ cache, sharesCache: true })
   const { source, anomalies } = await openTestSamples(table, manifest, marks, store)
-  const dependence = 'folders' in table ? {} : findDependence(table, sequentialIndices(source.count))
+  const dependence = 'folders' in table ? {} : findDependence(table, sequentialIndices(source.count), split)
   const hasBothKinds = anomalies?.includes(0) && anomalies.includes(1)
   return {
     source,
@@ -121,13 +123,16 @@ export async function openTestSet(
   }
 }
 
+/** A random split of rows without times says that their order means nothing. Periods would only widen the intervals. */
 function findDependence(
-  { rows, groups, spans, splitsGroups }: SampleTable,
+  { rows, groups, spans, splitsGroups, isUntimed }: SampleTable,
   samples: Uint32Array,
+  { kind }: SplitOptions,
 ): Dependence {
+  const isOrdered = !splitsGroups && !(isUntimed && isShuffled(kind))
   return {
     ...(groups && { groups: pickRows(groups, rows, samples) }),
-    ...(spans && !splitsGroups && { spans: pickRows(spans, rows, samples) }),
+    ...(spans && isOrdered && { spans: pickRows(spans, rows, samples) }),
   }
 }
 
@@ -141,14 +146,18 @@ export interface Evaluator {
   readonly samplingSeed?: number
 }
 
+/** One model for all blocks, or one for each. */
+export type BlockParameters = Float32Array | ((block: number) => Float32Array)
+
 /** Returns no evaluations if the model's predictions are not finite, because a score must cover all samples. */
 export async function evaluateBlocks(
   { source, blocks, anomalies }: ScoredSamples,
-  parameters: Float32Array,
+  models: BlockParameters,
   evaluator: Evaluator,
 ): Promise<NodeEvaluation[]> {
   const evaluations: NodeEvaluation[] = []
   for (const [samplingSeed, block] of blocks.entries()) {
+    const parameters = typeof models === 'function' ? models(samplingSeed) : models
     const seeded = { ...evaluator, samplingSeed }
     const samples = applySplit(source, { training: new Uint32Array(), heldOut: block }).heldOut
     const evaluation = anomalies
