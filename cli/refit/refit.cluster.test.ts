@@ -51,6 +51,7 @@ it('prints a valid campaign with the best number of rounds, once the first has c
   await kubectl(['apply', '--filename=-'], parse(output) as object)
   const { spec } = JSON.parse(await kubectl(['get', 'fr/first-refit', '--output=json'])) as { spec: object }
   expect(spec).toMatchObject({ rounds: 33, evaluation: { holdoutFraction: 0.01 }, publish: 'OnCompletion' })
+  expect(parse(output)).toHaveProperty(['metadata', 'annotations', 'tributary.dev/refit-of'], 'first')
   expect(spec).not.toHaveProperty('until')
   expect((await refit('first')).errors).toContain('first-refit exists already')
 })

@@ -1,8 +1,9 @@
 // Prints the manifest of a campaign's refit. It changes nothing on the cluster.
 import { stringify } from 'yaml'
-import { API_VERSION, PURPOSE_ANNOTATION } from '#crds/common/names.ts'
+import { API_VERSION, PURPOSE_ANNOTATION, REFIT_ANNOTATION } from '#crds/common/names.ts'
+import { getTrees } from '#crds/federated-round/spec-access.ts'
 import { buildRefitSpec, findRefitObstacle, REFIT_SUFFIX } from '#insights/refit.ts'
-import { federatedRounds } from '#operator/runtime/custom-resources.ts'
+import { edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
 import { chooseName } from '#simulation/comparisons.ts'
 import { suggestNames } from '#util/text/close-matches.ts'
 import { ClusterReader, type ReaderFlags } from '../cluster/reader.ts'
@@ -29,12 +30,22 @@ export async function printRefit(text: string, flags: ReaderFlags): Promise<void
   if (names.includes(name)) printNote(`${name} exists already; to run the refit again, delete it first`)
   if (spec.publish === 'Never')
     printNote(`${original} has publish: Never, so its refit publishes nothing either`)
+  const models = getTrees(spec) ? [] : await reader.list(edgeModels, { namespace })
+  const newest = models.find((model) => model.metadata.name === spec.modelRef?.name)?.status?.latestVersion
+  if (newest !== undefined && newest !== (status.modelVersion ?? newest))
+    printNote(
+      `a network continues from the model's current version, and ${newest} is newer than the result of ${original}, ${status.modelVersion ?? ''}`,
+    )
   // A site's approval covers the purpose. Labels are left out, because a tool that claims objects by label might prune the refit.
   const purpose = metadata.annotations?.[PURPOSE_ANNOTATION]
   const manifest = {
     apiVersion: API_VERSION,
     kind: 'FederatedRound',
-    metadata: { name, namespace, annotations: purpose && { [PURPOSE_ANNOTATION]: purpose } },
+    metadata: {
+      name,
+      namespace,
+      annotations: { [REFIT_ANNOTATION]: original, [PURPOSE_ANNOTATION]: purpose },
+    },
     spec: buildRefitSpec(spec, status),
   }
   const comment = `# The refit of ${original}. It holds out too few samples for a score, so judge it by ${original}, or by evaluators.`

@@ -180,6 +180,13 @@ describe('decide() for an EdgeModel', () => {
     expect(requeueAfterMs).toBeUndefined()
   })
 
+  it('shows no metric for a refit, also after its campaign is deleted', () => {
+    const state = { phase: Phase.READY, versions: [V2, V1], agents: [] }
+    const { status } = decide(anObservation(state, { refits: [V2.campaign] }))
+    const later = decide(anObservation(state, { model: { ...aModel(), status } })).status ?? status
+    expect([status?.latestVersion, status?.metric, later?.metric]).toEqual(['v2', undefined, undefined])
+  })
+
   it('reports the latest version and its metric in the status', () => {
     const { status } = decide(anObservation({ phase: Phase.READY, versions: [V2, V1], agents: [] }))
     expect(status).toMatchObject({ latestVersion: 'v2', metric: '0.942', updated: '0/2' })

@@ -7,7 +7,7 @@ import type { Caches } from '../runtime/caches.ts'
 import { indexAgentPods } from '../runtime/system-pods.ts'
 import type { ObjectRef } from '#operator/kube/types.ts'
 import { hasEnded, toNodeViews, toObserved } from '../runtime/views.ts'
-import type { EdgeModel } from '../runtime/types.ts'
+import type { FederatedRound, EdgeModel } from '../runtime/types.ts'
 import type { CampaignView, ConflictingModel, Observation } from './types.ts'
 import { hasNameConflict } from './name-conflict.ts'
 import { listServers } from '../runtime/sites.ts'
@@ -33,7 +33,8 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
     model,
     nodes,
     campaigns,
-    personalizedCampaigns: listPersonalizedCampaigns(sources, model),
+    personalizedCampaigns: listCampaignUids(sources, model, ({ spec }) => servesPersonalized(spec)),
+    refits: listCampaignUids(sources, model, ({ isRefit }) => isRefit === true),
     guaranteedCampaigns: sources.campaigns.list(
       ({ metadata, spec }) =>
         metadata.namespace === model.namespace &&
@@ -62,13 +63,15 @@ async function listConflictingModels(
   )
 }
 
-function listPersonalizedCampaigns({ campaigns }: Sources, { namespace, name }: EdgeModel): string[] {
+function listCampaignUids(
+  { campaigns }: Sources,
+  { namespace, name }: EdgeModel,
+  isListed: (campaign: FederatedRound) => boolean,
+): string[] {
   return campaigns
-    .list(
-      ({ metadata, spec }) =>
-        metadata.namespace === namespace && spec.modelRef?.name === name && servesPersonalized(spec),
-    )
-    .map((campaign) => toObserved(campaign).uid)
+    .list(({ metadata, spec }) => metadata.namespace === namespace && spec.modelRef?.name === name)
+    .map((campaign) => toObserved(campaign))
+    .flatMap((campaign) => (isListed(campaign) ? campaign.uid : []))
 }
 
 function listCampaigns({ campaigns }: Sources, model: EdgeModel): CampaignView[] {

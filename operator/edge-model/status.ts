@@ -55,6 +55,7 @@ export function buildStatus(
     state && rollout
       ? {
           ...buildHubFields(state, rollout, getStagedRollout(observed)),
+          ...buildMetricStatus(observed, rollout),
           ...buildFormatStatus(observed),
           ...buildSourceStatus(observed),
           ...buildPersonalizationStatus(observed, state, serving),
@@ -190,6 +191,16 @@ function recoveryEvents(before: EdgeModelStatus | undefined, { history }: EdgeMo
   return [{ type: 'Warning', reason: 'VersionsLost', note }]
 }
 
+/** A refit's score rests on too few samples. Once its campaign is deleted, only the previous status shows that it was one. */
+function buildMetricStatus(
+  { refits = [], model: { status } }: Observation,
+  { latest }: AgentSummary,
+): Partial<EdgeModelStatus> {
+  if (!latest) return {}
+  const wasBlank = status?.latestVersion === `v${latest.version}` && status.metric === undefined
+  return wasBlank || refits.includes(latest.campaign) ? {} : formatMetric(latest)
+}
+
 /** A container trainer's own metric, such as mAP, says more than its loss. Of several, the first by name is shown. */
 function formatMetric(
   version: ModelVersion,
@@ -218,7 +229,6 @@ function buildHubFields(
   return {
     ...(latest ? { latestVersion: `v${latest.version}` } : {}),
     updated: `${updated}/${serving.length}`,
-    ...(latest && formatMetric(latest)),
     ...(state.parameterCount > 0 ? { parameterCount: state.parameterCount } : {}),
     versions: state.versions.slice(0, 10).map(toVersionStatus),
     agents: listAgentIssues(rollout).slice(0, MAX_LISTED),

@@ -26,6 +26,8 @@ export interface Observation {
   campaigns: readonly CampaignView[]
   /** UIDs of the model's campaigns whose versions are served with personal parameters. */
   personalizedCampaigns?: readonly string[]
+  /** UIDs of the model's refits. */
+  refits?: readonly string[]
   /** The campaigns that train this model with a guarantee. */
   guaranteedCampaigns?: readonly Pick<CampaignView, 'spec'>[]
   /** Other EdgeModels whose serving name collides with this model's short or qualified name. */

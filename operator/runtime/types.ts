@@ -21,6 +21,8 @@ export interface ObjectIdentity {
   finalizers: string[]
   /** Set for a campaign with RETRAINS_ANNOTATION. */
   retrains?: true
+  /** Set for a campaign with REFIT_ANNOTATION. */
+  isRefit?: true
   /** From PURPOSE_ANNOTATION. */
   purpose?: string
   /** From RESTORED_FROM_ANNOTATION. */

@@ -3,6 +3,7 @@ import {
   COMPONENTS,
   LABELS,
   PURPOSE_ANNOTATION,
+  REFIT_ANNOTATION,
   RESTORED_FROM_ANNOTATION,
   RETRAINS_ANNOTATION,
 } from '#crds/common/names.ts'
@@ -39,6 +40,7 @@ export function toObserved<Spec, Status>(resource: CustomResource<Spec, Status>)
     ...(metadata.deletionTimestamp !== undefined && { deletedAt: Date.parse(metadata.deletionTimestamp) }),
     finalizers: metadata.finalizers ?? [],
     ...(metadata.annotations?.[RETRAINS_ANNOTATION] === 'true' && { retrains: true }),
+    ...(metadata.annotations?.[REFIT_ANNOTATION] !== undefined && { isRefit: true }),
     ...(purpose && { purpose }),
     ...(restoredFrom && { restoredFrom }),
     spec,

@@ -218,7 +218,7 @@ function buildMetricStatus(
   observed: Observation,
   done: RoundState | undefined,
 ): Partial<FederatedRoundStatus> {
-  if (!done) return {}
+  if (!done || observed.campaign.isRefit) return {}
   const { metrics, metricError, coverage } = findPublishedResult(observed) ?? done
   const { spec } = observed.campaign
   const wanted = [spec.until?.metric, 'accuracy', 'loss', ...listDeclaredMetrics(spec)].find(

@@ -18,13 +18,14 @@ interface Case {
   round?: Partial<RoundState>
   state?: Partial<CampaignState>
   model?: Partial<ModelView>
+  isRefit?: true
 }
 
 /** By default, the last of three rounds is done and published. */
-function buildStatus({ spec, round, state, model }: Case): FederatedRoundStatus {
+function buildStatus({ spec, round, state, model, isRefit }: Case): FederatedRoundStatus {
   const current = aRoundState({ round: 3, phase: Phase.DONE, evaluations: 3, metrics: { loss: 1 }, ...round })
   const observation = anObservation({
-    campaign: aCampaign(spec),
+    campaign: aCampaign(spec, isRefit && { isRefit }),
     model: { uid: 'uid-model', admitted: 'Yes', message: '', agents: [], ...model },
     hub: aHubState({ supportsTasks: true, current, publishedVersion: 2, publishedRound: 3, ...state }),
   })
@@ -201,6 +202,14 @@ describe('outliers', () => {
 
 it('does not warn of a node that has missed the first round while more rounds follow', () => {
   expect(listWarnings(buildStatus({ round: { round: 1 }, state: { uncounted: early } }))).toEqual([])
+})
+
+it('neither shows nor judges the few held-out samples of a refit', () => {
+  const poor = { spec: { evaluation: { metrics: ['auc'] } }, round: against(commonest, commonest) }
+  const usual = buildStatus(poor)
+  const refit = buildStatus({ ...poor, isRefit: true })
+  expect([listWarnings(usual).length, usual.metric]).toEqual([2, '0.991'])
+  expect([listWarnings(refit), refit.metric]).toEqual([[], undefined])
 })
 
 it('says in conditions and events how many nodes a metric covers', () => {

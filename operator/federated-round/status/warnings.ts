@@ -73,7 +73,10 @@ export function buildWarnings(
   const warnings: Record<WarningType, Warning> = {
     Evaluated:
       checkFinite(observed) ?? checkGuaranteeMetric(observed) ?? checkEvaluated(observed, evaluation),
-    BetterThanBaseline: isComplete && evaluation ? checkBaseline(observed, evaluation) : undefined,
+    BetterThanBaseline:
+      isComplete && evaluation && !observed.campaign.isRefit
+        ? checkBaseline(observed, evaluation)
+        : undefined,
     PersonalizationServed: checkPersonalization(observed) ?? checkEvaluatedModel(observed),
     SplitRepresentative: checkSplit(observed, data),
     NodesCounted: checkUncounted(observed, isComplete),
@@ -152,7 +155,8 @@ function checkMetrics(
   done: RoundState,
   evaluation: EvaluationStatus | undefined,
 ): Warning {
-  const { spec } = observed.campaign
+  const { spec, isRefit } = observed.campaign
+  if (isRefit) return undefined
   const elsewhere = [...listUpdateMetrics(done), ...Object.keys(done.scores?.metrics ?? {})]
   const declared = listDeclaredMetrics(spec).filter((name) => !elsewhere.includes(name))
   const missing = listWantedMetrics(spec, declared).filter((name) => getMetric(done, name) === undefined)

@@ -1,5 +1,6 @@
 // Says what limits a comparison, so that nobody draws a conclusion from curves that do not measure the same thing.
 import { appendCoverage } from '#crds/common/coverage.ts'
+import { REFIT_HOLDOUT } from '#federation/metrics/settings.ts'
 import { getTrees } from '#crds/federated-round/spec-access.ts'
 import { getTask } from '#federation/campaign-types.ts'
 import { formatList } from '#util/text/shorten.ts'
@@ -32,6 +33,12 @@ export function listNotes(
     // Trees do not continue the version that their campaign starts from.
     describeStarts(campaigns.filter((_, index) => !getTrees(specs[index]?.spec ?? {}))),
     describeChangedFolder(campaigns),
+    campaigns
+      .filter((_, index) => (specs[index]?.spec.evaluation?.holdoutFraction ?? 1) <= REFIT_HOLDOUT)
+      .map(
+        ({ label }) =>
+          `${label} holds out at most 1 % of the samples, as a refit does, so its metrics can be far off.`,
+      ),
     simulated.length > 0 ? `Simulated, with virtual times: ${simulated.join(', ')}.` : [],
     campaigns.flatMap((campaign, index) => describeGaps(campaign, metrics, index)),
     omitted.length > 0 ? `Not compared, because records omit them: ${omitted.join(', ')}.` : [],
