@@ -51,7 +51,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Topic>>>> = {
       'compare churn churn-2 -o csv',
       'compare --folder churn churn@1 churn@3',
     ),
-    refit: topic('print a campaign that trains on nearly all samples', 'refit churn | kubectl apply -f -'),
+    refit: topic('print a campaign that trains on nearly all samples', 'refit churn -n plant'),
     export: topic('write campaigns to MLflow', 'export churn --mlflow http://localhost:5000'),
   },
   'Release and serve models:': {

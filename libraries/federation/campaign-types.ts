@@ -293,3 +293,6 @@ export function getAssignedType(local: LocalTraining): CampaignType {
   const type = findType(local.holdoutFraction < 1 ? 'Training' : 'Evaluation', engine)
   return type.trainer === engine ? type : findType('Training', engine)
 }
+
+/** A refit trains on nearly all samples, because every campaign holds out some. Scores on that share mean little. */
+export const REFIT_HOLDOUT = 0.01

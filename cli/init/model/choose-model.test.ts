@@ -58,10 +58,9 @@ describe('--model trees', () => {
     expect(String(read('manifests/device-profile.yaml'))).not.toContain('whenUnknown')
   })
 
-  it('balances a rare class, and says what the probabilities then mean', async () => {
-    const { spec, read } = await write({ model: 'trees', label: 'state' })
-    expect(spec?.training?.classWeights).toBe('Balanced')
-    expect(String(read('manifests/federated-round.yaml'))).toContain('overstate a rare class')
+  it('balances a rare class, and stores the weights for real probabilities', async () => {
+    const { spec } = await write({ model: 'trees', label: 'state' })
+    expect(spec?.training).toMatchObject({ classWeights: 'Balanced', storeClassWeights: true })
   })
 
   it('holds out only a tenth of the rows of large nodes, with the same split', async () => {

@@ -1,7 +1,7 @@
 // A refit repeats a completed campaign on nearly all samples, with the number of rounds that proved best. Pure.
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { getCampaignType, getRounds } from '#crds/federated-round/spec-access.ts'
-import { MetricName, REFIT_HOLDOUT } from '#federation/metrics/settings.ts'
+import { REFIT_HOLDOUT } from '#federation/campaign-types.ts'
 
 export const REFIT_SUFFIX = '-refit'
 
@@ -26,7 +26,8 @@ export function buildRefitSpec(
   const rounds = best?.round ?? publishedRound ?? round ?? getRounds(spec)
   const { chooseRound: _chooseRound, ...scoring } = { profiles: [], ...evaluators }
   const { split, metrics } = spec.evaluation
-  const ofUntil = MetricName.exclude(['loss']).safeParse(until?.metric).data
+  // Only a container trainer has other metrics, and it has no refit.
+  const ofUntil = until?.metric as NonNullable<typeof metrics>[number] | undefined
   return {
     ...spec,
     rounds,
@@ -37,7 +38,7 @@ export function buildRefitSpec(
       // A single group can be a large part of a node's samples.
       split: split === 'Groups' ? 'Tail' : split,
       // A test set must score both models with the verdict's metric.
-      ...(ofUntil && { metrics: [...new Set([ofUntil, ...(metrics ?? [])])] }),
+      ...(ofUntil && ofUntil !== 'loss' && { metrics: [...new Set([ofUntil, ...(metrics ?? [])])] }),
     },
     ...(evaluators && { evaluators: scoring }),
     // mustImprove compares until.metric. This patience never ends the campaign.

@@ -19,9 +19,6 @@ export const MEAN_METRICS: readonly MetricName[] = [
 
 export const DEFAULT_ANOMALY_QUANTILE = 0.99
 
-/** A refit trains on nearly all samples, because every campaign holds out some. Scores on that share mean little. */
-export const REFIT_HOLDOUT = 0.01
-
 /** Unknown keys and metric names are tolerated, so that a pod keeps working under a newer hub. */
 export const EvaluationSettings = z.object({
   /** Absent: all metrics that apply, except auc and averagePrecision. */

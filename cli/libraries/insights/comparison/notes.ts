@@ -1,8 +1,7 @@
 // Says what limits a comparison, so that nobody draws a conclusion from curves that do not measure the same thing.
 import { appendCoverage } from '#crds/common/coverage.ts'
-import { REFIT_HOLDOUT } from '#federation/metrics/settings.ts'
 import { getTrees } from '#crds/federated-round/spec-access.ts'
-import { getTask } from '#federation/campaign-types.ts'
+import { getTask, REFIT_HOLDOUT } from '#federation/campaign-types.ts'
 import { formatList } from '#util/text/shorten.ts'
 import type { Curve } from '../curve.ts'
 import type { ComparedCampaign, ComparedMetric } from './comparison.ts'

@@ -1,5 +1,5 @@
 // Makes the sentence and the table of a verdict, for the terminal, the dashboard and the report. Pure.
-import { REFIT_HOLDOUT } from '#federation/metrics/settings.ts'
+import { REFIT_HOLDOUT } from '#federation/campaign-types.ts'
 import { formatList } from '#util/text/shorten.ts'
 import { listEvaluatorNotes } from './describe-evaluators.ts'
 import { describeBaseline, listSentences } from './describe-sentence.ts'
