@@ -4,7 +4,7 @@ import { deriveBaseline } from '#federation/metrics/baseline.ts'
 import { finalizeAll, Group } from '#federation/metrics/group.ts'
 import { countLabels } from '#federation/metrics/metric.ts'
 import { type EvaluationSettings, findDirection, findMetric } from '#federation/metrics/settings.ts'
-import { decodeTarget } from '#federation/metrics/statistics/index.ts'
+import { decodeTarget, STATISTICS } from '#federation/metrics/statistics/index.ts'
 import { type NodeEvaluation, summarizeEvaluations } from '#federation/metrics/summarize.ts'
 import { readWeighted } from '#federation/metrics/weights.ts'
 import { chooseMetric } from '#insights/verdict/from-campaign.ts'
@@ -132,7 +132,7 @@ function scoreNodes(nodes: readonly Scored[], { metric, findBaseline, isPersonal
   const isTestSet = nodes[0]?.scoredOn === 'TestSet'
   const pooled = isTestSet ? nodes.slice(0, 1) : nodes
   const list = (column: keyof Scored['blocks'], from = pooled): NodeEvaluation[][] => {
-    const blocks = from.map((node) => node.blocks[column])
+    const blocks = from.map((node) => node.blocks[column].map((block) => keepNeeded(block, metric)))
     return blocks.some(({ length }) => length === 0) ? [] : joinBlocks(blocks, from[0]?.arePeriods ?? false)
   }
   const score = (evaluations: Evaluations) =>
@@ -157,6 +157,14 @@ function scoreNodes(nodes: readonly Scored[], { metric, findBaseline, isPersonal
     overAlone: subtract(federated, alone, sampling),
     overBaseline: subtract(federated, baseline, sampling),
   }
+}
+
+/** Merging the histograms of scores for each subset would be most of an interval's cost. */
+function keepNeeded(block: NodeEvaluation, metric: string): NodeEvaluation {
+  const { statistics } = block
+  if (!statistics || findMetric(metric)?.needs === 'scores') return block
+  const { [STATISTICS.scores.marker]: _marker, ...values } = statistics.values
+  return { ...block, statistics: { ...statistics, values } }
 }
 
 /** Except in accuracy, all classes weigh the same, so a sample of the rarest class moves the score most. */
