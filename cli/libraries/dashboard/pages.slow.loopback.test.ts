@@ -165,7 +165,7 @@ describe('the campaign page', () => {
       audit: /Evaluated version v3.*Confusion matrix/,
       forecast: /meanAbsoluteError 13\.01/,
       'own-trainer': /Trainer registry\.example\/trainer:1.*dice 0\.6/,
-      'one-round': /Round 1 of 1/,
+      'one-round': /Rounds 1 Updates/,
       'no-metrics': /No round has metrics/,
       'long-run': /Shows \d{3} of 1,000 rounds; \d{3} thinned out evenly\./,
       cabins: /Failed.*no such file or directory.*No round has finished yet/,

@@ -1,6 +1,6 @@
 // Says what a model's predictions of a rare class are worth, because a good score can hide that most are false. Pure.
 import { sum, sumBy } from '#util/sum.ts'
-import { type Explanation, MAX_NAME_LENGTH } from './explanation.ts'
+import type { Explanation } from './explanation.ts'
 import { SAMPLES } from './format.ts'
 import type { Alarms, ShownVerdict } from './verdict.ts'
 
@@ -14,7 +14,7 @@ export function findAlarms(confusion: Explanation['confusion'] = []): Alarms | u
   const rarest = confusion[index]
   if (!rarest || RARE_RATIO * cases > Math.max(...sizes)) return undefined
   return {
-    name: rarest.label.slice(0, MAX_NAME_LENGTH),
+    name: rarest.label,
     cases,
     alarms: sumBy(confusion, ({ predicted }) => predicted[index] ?? 0),
     found: rarest.predicted[index] ?? 0,

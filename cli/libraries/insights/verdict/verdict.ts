@@ -2,7 +2,7 @@
 // A verdict holds no free text, so no error message can carry a cell or a file name into a record.
 import * as z from 'zod'
 import { Coverage } from '#crds/common/coverage-fields.ts'
-import { Explanation, MAX_NAME_LENGTH } from './explanation.ts'
+import { Explanation } from './explanation.ts'
 
 export const MAX_NODES_ALONE = 8
 /** A score on fewer of a node's samples could reveal one of their labels. */
@@ -58,7 +58,7 @@ const Seeds = z.object({
 export type Seeds = z.output<typeof Seeds>
 
 /** An alarm is a prediction of the rarest class. `found` counts the right ones. */
-const Alarms = z.object({ name: z.string().max(MAX_NAME_LENGTH), cases: count, alarms: count, found: count })
+const Alarms = z.object({ name: z.string(), cases: count, alarms: count, found: count })
 export type Alarms = z.output<typeof Alarms>
 
 export const FederationVerdict = z.object({
