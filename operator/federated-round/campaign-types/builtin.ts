@@ -3,6 +3,7 @@ import { parseQuantity } from '#crds/common/quantity.ts'
 import { flattenUnion } from '#crds/common/unions.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getBestMetric, getPodLimit } from '#crds/federated-round/spec-access.ts'
+import { hasClassWeights } from '#crds/federated-round/training.ts'
 import { lowerLearningRate, scaleColumns } from '#crds/problems/campaign/warnings.ts'
 import { readStrategyConfiguration } from '#federation/aggregation/configuration.ts'
 import { getLocalObjective } from '#federation/aggregation/create-strategy.ts'
@@ -77,8 +78,7 @@ export function planGraphs(
 function planSurvey({ model, campaign }: PlanSubject): SurveyPlan | undefined {
   const { training, survey } = campaign.spec
   const shape = model?.survey ?? { columns: 0, classes: 0 }
-  if (shape.columns === 0 && !shape.labels && (training?.classWeights ?? 'Equal') === 'Equal')
-    return undefined
+  if (shape.columns === 0 && !shape.labels && !hasClassWeights(training)) return undefined
   return { minimumSamples: survey.minSamples, ...shape }
 }
 

@@ -1,6 +1,7 @@
 // Lays out a verdict for the campaign page and the report: the overall scores, and a table with a plot in each row.
 import { type ColumnKey, describeVerdict } from '#insights/verdict/describe.ts'
 import { describeBaseline } from '#insights/verdict/describe-sentence.ts'
+import { capitalize } from '#insights/verdict/format.ts'
 import type { Scores, FederationVerdict } from '#insights/verdict/verdict.ts'
 
 /** In drawing order. The start is often so bad that it would squeeze the others together. */
@@ -69,8 +70,6 @@ export function createVerdictView(verdict: FederationVerdict): VerdictView {
     notes: [...nextSteps, ...notes],
   }
 }
-
-const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
 
 function listScoreLabels(verdict: FederationVerdict): [ColumnKey, label: string, note: string][] {
   return [

@@ -4,7 +4,7 @@ import { formatList } from '#util/text/shorten.ts'
 import { describeAlarms } from './alarms.ts'
 import { describeDecisions } from './describe-evaluators.ts'
 import { type Effect, findEffect, hasOwnScores, sortNodes } from './effects.ts'
-import { formatResult, formatScore, MAX_NAMES, SAMPLES } from './format.ts'
+import { capitalize, formatResult, formatScore, MAX_NAMES, SAMPLES } from './format.ts'
 import type { NotCompared, Scores, ShownVerdict } from './verdict.ts'
 
 const BASELINES: Readonly<Record<string, string>> = {
@@ -56,7 +56,7 @@ export function describeBaseline({ baselineType = '', notCompared }: ShownVerdic
 export function listSentences(verdict: ShownVerdict): string[] {
   const { notCompared, evaluators } = verdict
   const results = notCompared ? [describeResult(verdict, notCompared)] : describeComparison(verdict)
-  const sentences = results.map((text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`)
+  const sentences = results.map((text) => `${capitalize(text)}.`)
   return [...sentences, ...describeAlarms(verdict), ...describeDecisions(evaluators)]
 }
 

@@ -13,6 +13,8 @@ export const SAMPLES = {
   Evaluators: "the evaluators' data",
 }
 
+export const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
+
 export function formatResult(verdict: ShownVerdict, value: number | undefined): string {
   const { metricError } = verdict
   return value === undefined || metricError === undefined

@@ -59,11 +59,12 @@ async function evaluateOnTestSet(
 ): Promise<TestResult | undefined> {
   const campaign = hub.campaign()
   if (!campaign?.start) return undefined
-  // The minimum protects the devices' data. The test set is the user's own, and it must not set a threshold.
+  // The minimum protects the devices' data. The test set is the user's own, and it must not set a threshold or weights.
   const evaluation = {
     ...readEvaluationSettings(campaign.plan.training.local.evaluation),
     minimumSamples: 0,
     anomalyQuantile: undefined,
+    storesClassWeights: false,
   }
   const type = getPlanType(campaign.plan)
   const graphs = getModelFiles(type, toCompiledGraphs(campaign.start.graphs), hub.blobs)
