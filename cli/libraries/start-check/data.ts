@@ -5,7 +5,7 @@ import { DatasetFailure, findAbsentColumn } from '#data-readers/dataset-failure.
 import { resolveProtection } from '#federation/privacy/settings-from-spec.ts'
 import { SurveyAggregator } from '#federation/survey/aggregator.ts'
 import type { Summary } from '#federation/survey/summary.ts'
-import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
+import { holdOutAll } from '#federation/coordinator/nodes/evaluators.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { validateSurvey } from '#hub/campaigns/survey-phase.ts'
 import { suggestNames } from '#util/text/close-matches.ts'
@@ -95,7 +95,7 @@ export async function checkEvaluatorData(
   const role = toEvaluatorRole(round)
   if (!role) return []
   const shared = planCampaign(observed)
-  const local = { ...shared.training.local, holdoutFraction: 1, holdoutSplit: HoldoutSplit.TAIL }
+  const local = holdOutAll(shared.training.local)
   const plan = { ...shared, training: { ...shared.training, local, survey: undefined } }
   const failures: Failure[] = []
   let tableBytes = 0

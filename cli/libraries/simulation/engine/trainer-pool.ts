@@ -14,7 +14,7 @@ import type {
 import { DEFAULT_CACHE_BYTES } from '#data-readers/configuration.ts'
 import { removeLargeTree } from '#util/files/remove.ts'
 import type { Summary } from '#federation/survey/summary.ts'
-import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
+import { holdOutAll } from '#federation/coordinator/nodes/evaluators.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { TrainerThread } from '#edge-agent/trainer/thread/trainer-thread.ts'
 import type { DeviceData, SharedData } from '../fleet/tables.ts'
@@ -98,7 +98,7 @@ export class TrainerPool {
     part: TestPart,
   ): Promise<EvaluateJobResult | undefined> {
     if (!this.#hasTestSet) return undefined
-    const all = { holdoutFraction: 1, holdoutSplit: HoldoutSplit.TAIL, campaignSeed: 0, state: {} }
+    const all = holdOutAll({ campaignSeed: 0, state: {} })
     const device = part === 'Draw' && this.hasTestDraw ? TEST_DRAW : TEST_SET
     const job: EvaluateJob<ModelFiles> = { kind: 'evaluate', device, ...model, ...all }
     const result = await this.evaluate(job, new AbortController().signal)

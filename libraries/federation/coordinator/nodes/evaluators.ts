@@ -24,8 +24,10 @@ import { limitCause } from './node-reports.ts'
 import { idle } from './round-kind.ts'
 import { validateEvaluation } from './validate-evaluation.ts'
 
-export function holdOutAll<Local extends LocalTraining>(local: Local): Local {
-  return { ...local, holdoutFraction: 1, holdoutSplit: HoldoutSplit.TAIL }
+type Holdout = Pick<LocalTraining, 'holdoutFraction' | 'holdoutSplit'>
+
+export function holdOutAll<Settings extends object>(settings: Settings): Settings & Holdout {
+  return { ...settings, holdoutFraction: 1, holdoutSplit: HoldoutSplit.TAIL }
 }
 
 export function assignScoring(campaign: Campaign, node: string): Assignment {
