@@ -17,6 +17,7 @@ from .._task import Task
 from .._unsent import watch
 from ._config import make_configs
 from ._content import watch_content
+from ._ids import RUN_ID, SERVER_NODE_ID
 from ._messages import STEPS_KEY, make_content, make_legacy_content, read_legacy_reply, read_reply
 from ._node_config import make_node_config
 from ._partition import check_partition, watch_data
@@ -25,8 +26,6 @@ from ._recording import Recording
 if TYPE_CHECKING:
     from ._central import CentralEvaluation
 
-RUN_ID = 1
-SERVER_NODE_ID = 1
 # Tributary enforces the round's deadline, so messages need not expire.
 TTL_SECONDS = 365 * 86400.0
 # The record of the local state that counts the arrays of a shortened model. The app does not see it.

@@ -17,7 +17,7 @@ from flwr.server.strategy import Strategy as LegacyStrategy
 from flwr.serverapp import Grid, ServerApp
 from flwr.serverapp.strategy import Strategy
 
-from ._node import RUN_ID, SERVER_NODE_ID
+from ._ids import RUN_ID, SERVER_NODE_ID
 
 Arrays = Dict[str, Any]
 # The central evaluation of both APIs: from a round and its model to the metrics, if there are any.
