@@ -5,7 +5,7 @@ import { listDataDirs } from '#local/folder/campaign-folder.ts'
 import { findTestSet } from '#local/folder/test-set.ts'
 import { MAX_MODEL_BYTES } from '#training/onnx/max-model-bytes.ts'
 import { readBounded } from '#util/files/bounded.ts'
-import { readSignature } from '../init/columns/match-model.ts'
+import { readModelPorts } from '../init/columns/match-model.ts'
 import { proposeForColumns } from '../init/columns/propose.ts'
 import { profileTables } from '../init/columns/source.ts'
 import type { TargetFlags } from '../init/columns/target.ts'
@@ -36,7 +36,7 @@ export async function guessTables(
   const columns = [...([...data.nodes.values()][0]?.columns.keys() ?? [])]
   const label = columns.find((column) => LABEL_NAME.test(column)) ?? columns.at(-1)
   const file = join(root, MODEL_FILE)
-  const model = existsSync(file) ? readSignature(await readBounded(file, MAX_MODEL_BYTES)) : undefined
+  const model = existsSync(file) ? readModelPorts(await readBounded(file, MAX_MODEL_BYTES)) : undefined
   const source = profileTables(data)
   // Without a file, nothing tells what the user's model will return.
   const propose = (flags: TargetFlags): Proposal =>

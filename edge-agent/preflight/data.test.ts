@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { aPng, type Contents, createFolder, SIDE } from '#data-readers/folders/testing/folder.ts'
 import { aManifest } from '#data-readers/testing/models.ts'
 import type { PreflightRequest } from '#federation/wire/reports/preflight.ts'
-import { checkData } from './data.ts'
+import { probeDataset } from './data.ts'
 
 const TABLE = { path: 'rows.csv', featureColumns: ['age', 'dose'], labelColumns: ['ill'] }
 const IMAGES = { path: '**/*', files: '**/*', labels: { type: 'Folder' }, image: {}, labelColumns: [] }
@@ -13,7 +13,7 @@ const FITS = { access: 'Readable', fits: true }
 function check(files: Contents, request: PreflightRequest, changes: object = {}) {
   const dir = createFolder(files)
   const settings = { ...TABLE, ...changes }
-  return checkData(JSON.stringify({ ...settings, path: `${dir}/${settings.path}` }), dir, request)
+  return probeDataset(JSON.stringify({ ...settings, path: `${dir}/${settings.path}` }), dir, request)
 }
 
 describe.each([SAMPLES, NAMES])('at the depth $depth', (request) => {

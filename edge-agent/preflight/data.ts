@@ -27,7 +27,7 @@ const SIZE_STEP = 8 * 2 ** 20
 /** These keep the result within the 4,096 bytes of a termination message. */
 const LIMITS = { columns: 8, name: 80, message: 600 }
 
-export async function checkData(dataset: string, dir: string, request: PreflightRequest): Promise<Found> {
+export async function probeDataset(dataset: string, dir: string, request: PreflightRequest): Promise<Found> {
   let access: Found['access']
   try {
     const settings = readDatasetConfiguration(dataset, dir)

@@ -7,7 +7,7 @@ import { PreflightRequest, type PreflightResult } from '#federation/wire/reports
 import { isCertificateError } from '#federation/wire/tls-hint.ts'
 import { HubHttp } from '#federation/wire/transfer/http.ts'
 import type { TrainFlags } from '../commands.ts'
-import { checkData } from './data.ts'
+import { probeDataset } from './data.ts'
 
 const HUB_TIMEOUT_MS = 10_000
 
@@ -27,7 +27,7 @@ export async function runProbe(
   const result: PreflightResult = { formatVersion: 1, ...free, ...(await checkHub(hub, now)) }
   // The data may exceed the pod's memory, so the other results are written first.
   await writeFile(terminationLog, JSON.stringify(result))
-  const data = await checkData(dataset, dataFolder, PreflightRequest.parse(JSON.parse(request)))
+  const data = await probeDataset(dataset, dataFolder, PreflightRequest.parse(JSON.parse(request)))
   await writeFile(terminationLog, JSON.stringify({ ...result, ...data }))
 }
 

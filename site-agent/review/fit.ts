@@ -9,7 +9,7 @@ import { getRowsOptions, getRowsSettings } from '#data-readers/row-protection.ts
 import type { Division, LabeledSource } from '#data-readers/sample-set.ts'
 import { toSampleSet } from '#data-readers/table-set.ts'
 import { pickRows } from '#data-readers/windows/select.ts'
-import { checkData } from '#edge-agent/preflight/data.ts'
+import { probeDataset } from '#edge-agent/preflight/data.ts'
 import { SKIP_REASONS, type SkipReason } from '#federation/wire/reports/skipped.ts'
 import type { TrainingManifest } from '#training/index.ts'
 import { getErrorMessage } from '#util/errors.ts'
@@ -27,7 +27,7 @@ export async function describeFit(request: FitRequest): Promise<string[]> {
     const manifest = request.manifest === undefined ? undefined : await readManifest(request.manifest)
     if (!isFileDataset(settings)) return await describeTable(settings, manifest, request)
     const { count } = await listFiles(settings)
-    const { fits, dataError } = await checkData(configuration, dir, {
+    const { fits, dataError } = await probeDataset(configuration, dir, {
       depth: 'Samples',
       model: { ...manifest },
     })

@@ -5,7 +5,7 @@ import { describeLeftOut } from '../roles.ts'
 import { applyAnswers, checkAnswersUsed, isAnswered } from './answers.ts'
 import { chooseInputs, type ColumnChoice } from './choose-inputs.ts'
 import { listColumnRoles } from './list-roles.ts'
-import { countScores, type Signature } from './match-model.ts'
+import { countScores, type ModelPorts } from './match-model.ts'
 import { hasRows, type Profile } from './profile.ts'
 import type { ProfiledSource } from './source.ts'
 import { chooseTarget, findColumn, type Target, type TargetFlags } from './target.ts'
@@ -14,7 +14,7 @@ import { chooseTarget, findColumn, type Target, type TargetFlags } from './targe
 const ENOUGH_VALUES = 40
 const SPARSE_SHARE = 0.75
 
-export function chooseColumns(source: ProfiledSource, flags: TargetFlags, model?: Signature): ColumnChoice {
+export function chooseColumns(source: ProfiledSource, flags: TargetFlags, model?: ModelPorts): ColumnChoice {
   const answered = applyAnswers(source.columns, flags)
   const profiled = omitIgnored(answered, flags)
   const ignored = answered.filter((column) => !profiled.includes(column))

@@ -4,7 +4,7 @@ import { formatCommand } from '#local/folder/trainers.ts'
 import { warn } from '../decisions.ts'
 import { isAnswered } from './answers.ts'
 import { hasCategories, type Input } from './inputs.ts'
-import { matchInputs, type Signature } from './match-model.ts'
+import { matchInputs, type ModelPorts } from './match-model.ts'
 import { findOrder, type Order } from './order.ts'
 import { hasRows, type Profile } from './profile.ts'
 import { refineColumns, withMarkers } from './refine.ts'
@@ -18,8 +18,8 @@ export interface InputRequest {
   readonly source: Pick<ProfiledSource, 'order' | 'isExcerpt'>
   /** A column that is no input may still name the subjects. */
   readonly ignored: readonly Profile[]
-  /** The signature of the user's model. */
-  readonly model: Signature | undefined
+  /** The inputs and outputs of the user's model. */
+  readonly model: ModelPorts | undefined
 }
 
 export interface InputChoice {

@@ -22,7 +22,7 @@ export interface Port {
   readonly isInteger: boolean
 }
 
-export interface Signature {
+export interface ModelPorts {
   readonly inputs: readonly Port[]
   readonly outputs: readonly (Port & { readonly holds?: OutputKind | undefined })[]
   readonly hasLoss: boolean
@@ -37,10 +37,10 @@ const LOSSES = {
 }
 
 /** Returns how many values the model returns per sample, or NaN if that is unknown. */
-export const countScores = (model?: Signature): number => product(model?.outputs[0]?.shape ?? [NaN])
+export const countScores = (model?: ModelPorts): number => product(model?.outputs[0]?.shape ?? [NaN])
 
-/** A model's own loss, and the labels that only it needs, are not part of the signature. */
-export function readSignature(bytes: Uint8Array): Signature {
+/** A model's own loss, and the labels that only it needs, are left out. */
+export function readModelPorts(bytes: Uint8Array): ModelPorts {
   const detached = withDetachedLoss(bytes)
   const { inputs, storedLoss, nodes, initializers } = readModel(detached)
   const matcher = new ActivationMatcher(nodes, initializers)
@@ -200,7 +200,7 @@ function takeFitting(port: Port, pool: readonly Profile[]): Input | undefined {
 }
 
 /** Adapts the label and the loss to the model's output. */
-export function fitOutput({ outputs, hasLoss }: Signature, target: Target): Decision[] {
+export function fitOutput({ outputs, hasLoss }: ModelPorts, target: Target): Decision[] {
   const port = matchOutput(outputs, target)
   const loss: keyof typeof LOSSES | false | undefined = hasLoss
     ? 'Model'
@@ -214,7 +214,7 @@ export function fitOutput({ outputs, hasLoss }: Signature, target: Target): Deci
 }
 
 function describeOutput(
-  { shape, holds }: Signature['outputs'][number],
+  { shape, holds }: ModelPorts['outputs'][number],
   { task, classes }: Target,
 ): Decision[] {
   if (classes)
@@ -225,7 +225,7 @@ function describeOutput(
 }
 
 /** Returns the first output that fits the label. Throws if none does. */
-function matchOutput(ports: Signature['outputs'], { task, output, label, classes }: Target) {
+function matchOutput(ports: ModelPorts['outputs'], { task, output, label, classes }: Target) {
   const fits = (size: number): boolean => {
     if (Number.isNaN(size) || task === 'anomalies') return true
     if (classes) return size === classes.length || (size === 1 && classes.length === 2)

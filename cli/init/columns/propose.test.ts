@@ -5,7 +5,7 @@ import { COMPILED_OPSET, writeModel } from '#training/onnx/write.ts'
 import { Random } from '#training/random.ts'
 import { describeLeftOut } from '../roles.ts'
 import { proposeForTables } from '../testing/view.ts'
-import { readSignature, type Signature } from './match-model.ts'
+import { readModelPorts, type ModelPorts } from './match-model.ts'
 import type { TargetFlags } from './target.ts'
 
 type Make = (row: number) => string | number
@@ -30,7 +30,7 @@ function toTable(columns: Record<string, Make>, rows = ROWS): ColumnTable {
   return { rows, columns: new Map(cells) }
 }
 
-function propose(columns: Record<string, Make>, flags: TargetFlags = {}, model?: Signature) {
+function propose(columns: Record<string, Make>, flags: TargetFlags = {}, model?: ModelPorts) {
   const data = {
     nodes: new Map([['a', toTable({ ...BASE, ...columns })]]),
     location: { hostPath: '/srv/a/b.csv' },
@@ -288,13 +288,13 @@ describe("the user's model", () => {
     isInteger: name.startsWith('int'),
     holds: name === 'p' ? ('Probabilities' as const) : undefined,
   })
-  const model = (inputs: Signature['inputs'], outputs = [port('out', 2)]): Signature => ({
+  const model = (inputs: ModelPorts['inputs'], outputs = [port('out', 2)]): ModelPorts => ({
     inputs,
     outputs,
     hasLoss: false,
   })
 
-  it.each<[string, Signature['inputs'], string[][]]>([
+  it.each<[string, ModelPorts['inputs'], string[][]]>([
     ['one-hot categories', [port('in', 5)], [['x', 'plan', 'z']]],
     ['indices', [port('in', 3)], [['x', 'plan', 'z']]],
     ['a constant column too', [port('in', 6)], [['x', 'plan', 'z', 'one']]],
@@ -357,7 +357,7 @@ describe("the user's model", () => {
     })
     const value = (at: number) => [{ name: `v${at}`, type: 'float32' as const, shape: ['batch', 1] }]
     const graph = { inputs: value(0), outputs: value(nodes.length), initializers: new Map(), nodes }
-    expect(propose({}, {}, readSignature(writeModel(graph, 'test', COMPILED_OPSET))).output?.holds).toBe(
+    expect(propose({}, {}, readModelPorts(writeModel(graph, 'test', COMPILED_OPSET))).output?.holds).toBe(
       holds,
     )
   })

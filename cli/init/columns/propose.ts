@@ -22,7 +22,7 @@ import { countGroups } from './groups.ts'
 import { declareUnits, describeColumn, explainColumn, hasCategories, type Input } from './inputs.ts'
 import { findLargestGroup } from './largest-group.ts'
 import { listColumnRoles } from './list-roles.ts'
-import { fitOutput, noteGuesses, type Signature } from './match-model.ts'
+import { fitOutput, noteGuesses, type ModelPorts } from './match-model.ts'
 import { askAboutRoles } from './open-roles.ts'
 import type { Order } from './order.ts'
 import { formatNames, hasRows, listNames, type Profile } from './profile.ts'
@@ -30,8 +30,8 @@ import { measureScales, STANDARD_REASON } from './scales.ts'
 import type { ProfiledSource } from './source.ts'
 import { getLearnedLabel, proposeScoring, type Target, type TargetFlags } from './target.ts'
 
-/** Throws a Question if a flag is needed. `model` is the signature of the user's model. */
-export function proposeForColumns(source: ProfiledSource, flags: TargetFlags, model?: Signature): Proposal {
+/** Throws a Question if a flag is needed. `model` has the inputs and outputs of the user's model. */
+export function proposeForColumns(source: ProfiledSource, flags: TargetFlags, model?: ModelPorts): Proposal {
   const choice = chooseColumns(source, flags, model)
   const { target, inputs, order } = choice
   const { used, label, compared, groups } = listUsed(source, choice)

@@ -5,7 +5,7 @@ import { Random } from '#training/random.ts'
 import { withAnswers } from '../question.ts'
 import { formatRoles } from '../roles.ts'
 import { proposeForTables } from '../testing/view.ts'
-import type { Signature } from './match-model.ts'
+import type { ModelPorts } from './match-model.ts'
 import type { TargetFlags } from './target.ts'
 
 type Make = (row: number, node: number) => string | number
@@ -31,7 +31,7 @@ function toTable(columns: Columns, node: number): ColumnTable {
 function propose(
   columns: Columns,
   flags: TargetFlags = {},
-  { test, model }: { test?: Columns; model?: Signature } = {},
+  { test, model }: { test?: Columns; model?: ModelPorts } = {},
 ) {
   const nodes = new Map([0, 1].map((node) => [`node-${node}`, toTable(columns, node)]))
   const data = { nodes, test: test && toTable(test, 2), location: { hostPath: '/a/b.csv' } }
@@ -47,7 +47,7 @@ function propose(
   }
 }
 
-function toModel(inputs: number): Signature {
+function toModel(inputs: number): ModelPorts {
   const port = (name: string, length: number) => ({ name, shape: [length], isInteger: false })
   return { inputs: [port('in', inputs)], outputs: [port('out', 1)], hasLoss: false }
 }

@@ -2,7 +2,7 @@
 import { toId } from '#data-readers/windows/group-spelling.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { explainSubject, toRole } from '../columns/list-roles.ts'
-import { readSignature } from '../columns/match-model.ts'
+import { readModelPorts } from '../columns/match-model.ts'
 import { getQuantile } from '../columns/order.ts'
 import { formatCells, type Profile } from '../columns/profile.ts'
 import { proposeForColumns } from '../columns/propose.ts'
@@ -96,7 +96,7 @@ function proposeModel(
         number: rename('number'),
         given,
       },
-      model && readSignature(model),
+      model && readModelPorts(model),
     )
   } catch (error) {
     if (error instanceof Question) throw error

@@ -3,7 +3,7 @@ import { dirname, join, resolve } from 'node:path'
 import { selectRows } from '#data-readers/cells/table.ts'
 import { listExports } from '#data-readers/folders/labels/label-studio.ts'
 import { sumBy } from '#util/sum.ts'
-import { readSignature } from '../columns/match-model.ts'
+import { readModelPorts } from '../columns/match-model.ts'
 import { note } from '../decisions.ts'
 import type { InitFlags } from '../flags.ts'
 import type { Prepared } from '../prepared.ts'
@@ -43,7 +43,7 @@ export async function prepareMedia(
   const names = [...sources.keys()]
   const nodes = new Map(sets.map((set, at) => [names[at] ?? '', set]))
   const proposal = extend(
-    proposeForMedia(name, { nodes, test, medium }, flags, readSignature(model)),
+    proposeForMedia(name, { nodes, test, medium }, flags, readModelPorts(model)),
     ({ dataset }) => applySettings(dataset, flags.given),
   )
   const link = (path: string, { dir }: MediaSet): Entry => ({

@@ -14,7 +14,7 @@ import {
   matchInputs,
   noteGuesses,
   type Port,
-  type Signature,
+  type ModelPorts,
 } from '../columns/match-model.ts'
 import { listNames, type Profile, REASONS, type RowProfile } from '../columns/profile.ts'
 import { proposeScoring, type TargetFlags } from '../columns/target.ts'
@@ -57,8 +57,8 @@ const LAYOUTS = {
   None: 'The files have no labels.',
 }
 
-/** `model` is the signature of the user's model. */
-export function proposeForMedia(name: string, data: Media, flags: TargetFlags, model?: Signature): Proposal {
+/** `model` has the inputs and outputs of the user's model. */
+export function proposeForMedia(name: string, data: Media, flags: TargetFlags, model?: ModelPorts): Proposal {
   const layouts = [...data.nodes.values(), ...(data.test ? [data.test] : [])].map(({ layout }) => layout)
   const layout = chooseLayout(layouts, flags)
   const { labels } = layout
@@ -186,7 +186,7 @@ function describeClassOrder(classes: readonly string[] = []): Remark[] {
   ]
 }
 
-function describeMasks(layouts: readonly Layout[], model: Signature | undefined): Decision[] {
+function describeMasks(layouts: readonly Layout[], model: ModelPorts | undefined): Decision[] {
   const output = layouts[0]?.output
   const classes = listDeclared(layouts)
   const { shape = [] } = model?.outputs[0] ?? {}
@@ -202,7 +202,7 @@ function describeMasks(layouts: readonly Layout[], model: Signature | undefined)
 function describeInputs(
   medium: MediaSettings,
   columns: readonly Profile[],
-  model?: Signature,
+  model?: ModelPorts,
 ): { decisions: Decision[]; used: string[] } {
   const getSize = ({ shape }: Port): number => product(shape) || Number.MAX_VALUE
   const [port, ...others] = model?.inputs.toSorted((one, other) => getSize(other) - getSize(one)) ?? []

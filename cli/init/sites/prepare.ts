@@ -5,7 +5,7 @@ import { quote } from '#data-readers/table/diagnosis.ts'
 import { toLooseName } from '#data-readers/table/match-columns.ts'
 import { formatCommand } from '#local/folder/trainers.ts'
 import { sumBy } from '#util/sum.ts'
-import { readSignature } from '../columns/match-model.ts'
+import { readModelPorts } from '../columns/match-model.ts'
 import type { Order } from '../columns/order.ts'
 import { formatCells } from '../columns/profile.ts'
 import { proposeForColumns } from '../columns/propose.ts'
@@ -47,7 +47,7 @@ export async function prepareSites(
     return [...warnOfTypes(sites, numbers), ...warnOfUnits(sites, numbers)]
   }
   const proposal = extend(
-    proposeForColumns(source, flags, model && readSignature(model)),
+    proposeForColumns(source, flags, model && readModelPorts(model)),
     fixScales,
     compare,
     describeSites,

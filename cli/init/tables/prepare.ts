@@ -4,7 +4,7 @@ import type { ColumnTable } from '#data-readers/cells/table.ts'
 import { quote } from '#data-readers/table/diagnosis.ts'
 import { describeSums, findSums } from '#simulation/signs/values.ts'
 import { countGroups } from '../columns/groups.ts'
-import { readSignature } from '../columns/match-model.ts'
+import { readModelPorts } from '../columns/match-model.ts'
 import type { Tables } from '../columns/source.ts'
 import { type DatasetFields, type Decision, note, set, setFields, warn } from '../decisions.ts'
 import { getTableExtension } from '../files/locate.ts'
@@ -33,10 +33,10 @@ export async function prepareTables(
     )
   const settings = { ...(flags.sheet && { sheet: flags.sheet }), ...flags.given.settings }
   const data = await readTables(name, { sources, test, label: flags.label, settings, isSplit })
-  const signature = model && readSignature(model)
+  const ports = model && readModelPorts(model)
   const propose = (tables: Tables): Proposal => {
     const { request = flags, target, step = () => [] } = labeler?.plan(tables, flags) ?? {}
-    return extend(proposeForFiles(tables, request, { model: signature, target }), step)
+    return extend(proposeForFiles(tables, request, { model: ports, target }), step)
   }
   const extension = test?.isDirectory === false ? getTableExtension(test.path) : ''
   const testLink = test ? [{ path: `test${extension}`, target: resolve(test.path) }] : []

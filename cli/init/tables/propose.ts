@@ -4,7 +4,7 @@ import type { ColumnTable } from '#data-readers/cells/table.ts'
 import { withoutUnits } from '#data-readers/cells/units.ts'
 import { toLooseName } from '#data-readers/table/match-columns.ts'
 import { explainSubject, TIME_ROLE, toRole } from '../columns/list-roles.ts'
-import type { Signature } from '../columns/match-model.ts'
+import type { ModelPorts } from '../columns/match-model.ts'
 import { listNames, type Profile, profileColumns, type RowProfile } from '../columns/profile.ts'
 import { proposeForColumns } from '../columns/propose.ts'
 import { proposeQuality, QUALITY_NAME } from '../columns/quality.ts'
@@ -17,8 +17,8 @@ import { applySettings, type Request, type Settings } from '../settings.ts'
 import { describeLongTable, findLongColumns, type LongColumns, sortByTag } from './long-table.ts'
 
 interface Goal {
-  /** The signature of the user's model. */
-  readonly model?: Signature | undefined
+  /** The inputs and outputs of the user's model. */
+  readonly model?: ModelPorts | undefined
   readonly target?: Target | undefined
 }
 

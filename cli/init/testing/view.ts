@@ -1,5 +1,5 @@
 // Shows a proposal as the user gets it.
-import type { Signature } from '../columns/match-model.ts'
+import type { ModelPorts } from '../columns/match-model.ts'
 import { proposeForColumns } from '../columns/propose.ts'
 import { profileTables, type Tables } from '../columns/source.ts'
 import type { TargetFlags } from '../columns/target.ts'
@@ -18,5 +18,5 @@ export function view(proposal: Proposal): Draft & { notes: string[]; warnings: s
 export const proposeForTables = (
   data: Tables,
   flags: TargetFlags,
-  model?: Signature,
+  model?: ModelPorts,
 ): ReturnType<typeof view> => view(proposeForColumns(profileTables(data), flags, model))

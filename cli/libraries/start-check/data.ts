@@ -53,7 +53,7 @@ interface Failure {
 }
 
 /** With `isQuick`, large tables are skipped, and images and recordings are only listed. */
-export async function checkData(
+export async function checkParticipantData(
   campaign: Campaign,
   { isQuick, onJudged }: DataOptions,
 ): Promise<StartFinding[]> {

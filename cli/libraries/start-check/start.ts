@@ -12,7 +12,7 @@ import { checkRowsNoise } from '#operator/federated-round/privacy-warnings.ts'
 import { assessSituation } from '#operator/federated-round/situation.ts'
 import type { Observation } from '#operator/federated-round/types.ts'
 import { sum } from '#util/sum.ts'
-import { checkData, checkEvaluatorData, type DataOptions } from './data.ts'
+import { checkParticipantData, checkEvaluatorData, type DataOptions } from './data.ts'
 import { isBlocker, type Round, type StartFinding, toAdvice, toBlocker, toUnchecked } from './finding.ts'
 import { checkModel } from './check-model.ts'
 import type { Judgment } from './judge-data.ts'
@@ -63,7 +63,7 @@ export async function checkStart(
   const data =
     cause === undefined
       ? [
-          ...(await checkData(campaign, { isQuick, onJudged })),
+          ...(await checkParticipantData(campaign, { isQuick, onJudged })),
           ...(await checkEvaluatorData(campaign, options)),
         ]
       : [toUnchecked(locate(round, 'spec.dataset', `the data was not checked, because ${cause}`))]

@@ -15,9 +15,9 @@ import { readOnnxSignature, readSafetensorsSignature, type Signature } from './s
 const MAX_LISTED = 5
 
 export async function compare(parts: CompareParts, output: WriteOutput): Promise<Comparison> {
-  const current = await readSignature(parts.current)
+  const current = await readFileSignature(parts.current)
   collectLargeGarbage(parts.current)
-  const next = await readSignature(parts.next)
+  const next = await readFileSignature(parts.next)
   collectLargeGarbage(parts.next)
   const differences = listDifferences(current, next)
   if (next.format !== 'ONNX')
@@ -34,7 +34,7 @@ export async function compare(parts: CompareParts, output: WriteOutput): Promise
   return { adapted: await output(detached), warning: describeUnlearned(bytes, parts.data) }
 }
 
-async function readSignature(path: string): Promise<Signature> {
+async function readFileSignature(path: string): Promise<Signature> {
   const read = (await detectFileFormat(path)) === 'safetensors' ? readSafetensorsSignature : readOnnxSignature
   return read(await readFile(path))
 }

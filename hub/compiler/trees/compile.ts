@@ -22,7 +22,7 @@ import { DEFAULT_LIMITS, readModel } from '#training/onnx/read.ts'
 import { FORM_KEY, QUANTIZED_KEY } from '#training/tflite/recipe.ts'
 import { formatBytes } from '#util/text/bytes.ts'
 import { toJsonBytes, type WriteOutput } from '../output.ts'
-import { readSignature, type TreeSignature } from './signature.ts'
+import { readTreeSignature, type TreeSignature } from './signature.ts'
 
 /** The hub holds a round's sum in memory, and chooses the splits on its main thread. */
 const MAX_HISTOGRAM_BYTES = 64 * 2 ** 20
@@ -42,7 +42,7 @@ export async function compileTrees(
 ): Promise<CompiledTraining> {
   const bytes = await readFile(path)
   const model = readModel(bytes)
-  const signature = readSignature(bytes, model)
+  const signature = readTreeSignature(bytes, model)
   const training = TrainingConfiguration.parse(JSON.parse(configuration))
   const { manifest: samples } = await compileEvaluation(model, { loss: training.loss })
   const shape = buildShape(TreeSettings.parse(JSON.parse(trees)), signature, samples)

@@ -14,7 +14,7 @@ import { ML_DOMAIN } from '#training/onnx/proto/node-proto.ts'
 import { readModel } from '#training/onnx/read.ts'
 import { COMPILED_OPSET, writeModel } from '#training/onnx/write.ts'
 import type { WriteOutput } from '../output.ts'
-import { readSignature, type TreeSignature } from './signature.ts'
+import { readTreeSignature, type TreeSignature } from './signature.ts'
 
 export async function publishTrees(parts: PublishParts, output: WriteOutput): Promise<OutputFile> {
   const descriptor = await readTreeDescriptor(parts.manifest)
@@ -27,7 +27,7 @@ export async function publishTrees(parts: PublishParts, output: WriteOutput): Pr
 
 /** @param base the version that the campaign started from */
 function writeTrees(base: Uint8Array, descriptor: TreeDescriptor, forest: Forest): Uint8Array {
-  const plain = writeGraph(readSignature(base, readModel(base)), descriptor, forest)
+  const plain = writeGraph(readTreeSignature(base, readModel(base)), descriptor, forest)
   const [center = 0, width = 1] = forest.labelScale
   const scaled = readStoredScales(base).label ? withScaledOutput(plain, { center, width }) : plain
   const marked = withMetadata(scaled, TREES_KEY, JSON.stringify({ formatVersion: 1 }))

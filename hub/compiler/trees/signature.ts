@@ -19,7 +19,7 @@ export interface TreeSignature {
 
 const REMEDY = 'start from the model that `tributary init --model trees` writes'
 
-export function readSignature(bytes: Uint8Array, model: Model): TreeSignature {
+export function readTreeSignature(bytes: Uint8Array, model: Model): TreeSignature {
   const description = descriptionIn(bytes)
   const [entry, ...otherEntries] = listInputs(description)
   if (!entry?.columns || otherEntries.length > 0)

@@ -21,7 +21,7 @@ import {
   type BlockParameters,
   evaluateBlocks,
   evaluateSamples,
-  type Evaluator,
+  type EvaluationContext,
   type NodeData,
   openNodeSamples,
   openTestSet,
@@ -113,20 +113,18 @@ export class AloneTrainer {
     const rounds = listRounds(job, engine, getSeed(spec))
     const federated = await engine.getFederated(samples.training, rounds, signal)
     await using learner = await engine.openLearner(samples, signal)
-    const evaluator = { trainer: learner.predictor, settings, signal }
+    const context = { trainer: learner.predictor, settings, signal }
     const plan = { node: job.node, spec, rounds, patience: engine.patience, heldOut: samples.heldOut }
-    const { parameters: alone, byBlock, warnings, count } = await trainRounds(plan, learner, evaluator)
+    const { parameters: alone, byBlock, warnings, count } = await trainRounds(plan, learner, context)
     const models = { start, alone, federated }
-    const onTestSet = test && (await evaluateModels(test, models, evaluator, this.#onTestSet))
+    const onTestSet = test && (await evaluateModels(test, models, context, this.#onTestSet))
     if (!personal) this.#onTestSet = onTestSet?.blocks
     const own = test?.anomalies
       ? undefined
-      : await evaluateModels(samples.heldOut, { ...models, alone: byBlock }, evaluator)
+      : await evaluateModels(samples.heldOut, { ...models, alone: byBlock }, context)
     const scored = onTestSet ? { ...onTestSet, scoredOn: 'TestSet' as const } : (own as Scored)
-    const usual = test?.anomalies
-      ? [await evaluateSamples(test.source, alone, evaluator)]
-      : scored.blocks.alone
-    const collect = (on: ScoredSamples) => collectEvidence(on, federated, shared, evaluator)
+    const usual = test?.anomalies ? [await evaluateSamples(test.source, alone, context)] : scored.blocks.alone
+    const collect = (on: ScoredSamples) => collectEvidence(on, federated, shared, context)
     let explained: Evidence | undefined
     if (test && job.explains.includes('TestSet')) explained = this.#testEvidence ??= await collect(test)
     else if (job.explains.includes('HeldOut')) explained = await collect(samples.heldOut)
@@ -135,7 +133,7 @@ export class AloneTrainer {
       ...scored,
       own: test && own,
       ratesAnomalies: test?.anomalies !== undefined,
-      training: await evaluateSamples(samples.training, learner.initial, evaluator),
+      training: await evaluateSamples(samples.training, learner.initial, context),
       trained: count * engine.epochs * samples.training.count,
       metrics: summarizeEvaluations(usual, settings).metrics,
       explained,
@@ -146,8 +144,8 @@ export class AloneTrainer {
   async measureImportance(job: ImportanceJob, signal: AbortSignal): Promise<AloneReply> {
     const { engine } = await (this.#shared ??= this.#prepare(signal))
     await using opened = await engine.openPredictor()
-    const evaluator = { trainer: opened.predictor, settings: this.#settings.evaluation, signal }
-    return { kind: 'measured', inputs: await measureImportance(job, evaluator) }
+    const context = { trainer: opened.predictor, settings: this.#settings.evaluation, signal }
+    return { kind: 'measured', inputs: await measureImportance(job, context) }
   }
 
   async #prepare(signal: AbortSignal): Promise<Shared> {
@@ -186,12 +184,12 @@ function listRounds({ node, rounds }: AloneJob, { countRounds }: AloneEngine, se
 async function evaluateModels(
   scored: ScoredSamples,
   models: Models,
-  evaluator: Evaluator,
+  context: EvaluationContext,
   known?: Others,
 ): Promise<Scored> {
   const { weights, ...source } = scored.source
   const evaluate = async (model: keyof Models, samples = scored) =>
-    models[model] ? await evaluateBlocks(samples, models[model], evaluator) : []
+    models[model] ? await evaluateBlocks(samples, models[model], context) : []
   const federated = known?.federated ?? (await evaluate('federated'))
   return {
     scoredOn: 'HeldOut',

@@ -4,7 +4,7 @@ import { minimalRound } from '#crds/testing/manifests.ts'
 import { sumBy } from '#util/sum.ts'
 import type { Learner } from './alone-engine.ts'
 import { trainRounds } from './best-round.ts'
-import type { Evaluator, ScoredSamples } from './scored-samples.ts'
+import type { EvaluationContext, ScoredSamples } from './scored-samples.ts'
 
 it('scores no block with a round that this block has chosen', async () => {
   // Round 2 is the best only because of its luck on sample 0. Each sample is a block, and its label is its index.
@@ -36,6 +36,8 @@ it('scores no block with a round that this block has chosen', async () => {
   const spec = FederatedRoundSpec.parse(minimalRound({ publish: 'BestRound' }).spec)
   const rounds = [1, 2].map((round) => ({ round, learningRate: 1, seed: 0 }))
   const plan = { node: 'a', spec, rounds, heldOut }
-  const { parameters, byBlock } = await trainRounds(plan, learner, { trainer } as unknown as Evaluator)
+  const { parameters, byBlock } = await trainRounds(plan, learner, {
+    trainer,
+  } as unknown as EvaluationContext)
   expect([parameters, ...[0, 1, 2, 3].map(byBlock)].map(([round]) => round)).toEqual([2, 1, 2, 2, 2])
 })

@@ -7,7 +7,7 @@ import { type NodeEvaluation, summarizeEvaluations } from '#federation/metrics/s
 import { TrainingDiverged } from '#training/index.ts'
 import type { AloneEngine, AloneRound, Learner } from './alone-engine.ts'
 import { listSubsets } from './jackknife.ts'
-import { evaluateSamples, type Evaluator, type ScoredSamples } from './scored-samples.ts'
+import { evaluateSamples, type EvaluationContext, type ScoredSamples } from './scored-samples.ts'
 
 /** With more folds, each choice would rest on a few more samples, but every round would cost more. */
 const FOLDS = 4
@@ -37,11 +37,11 @@ type Best = { parameters: Float32Array; value: number; round: number } | undefin
 export async function trainRounds(
   { node, spec, rounds, heldOut, patience = Infinity }: AlonePlan,
   { initial, train }: Learner,
-  evaluator: Evaluator,
+  context: EvaluationContext,
 ): Promise<Trained> {
   const ranks = spec.publish === 'BestRound' || spec.until?.patience !== undefined
   const metric = getBestMetric(spec)
-  const score = createScorer(heldOut, metric, evaluator)
+  const score = createScorer(heldOut, metric, context)
   let parameters = initial
   /** On all folds, and then without each of them. */
   let bests: Best[] = []
@@ -73,7 +73,7 @@ export async function trainRounds(
 }
 
 /** The function returns the metric on all folds, and then without each of them. */
-function createScorer({ source, blocks }: ScoredSamples, metric: string, evaluator: Evaluator) {
+function createScorer({ source, blocks }: ScoredSamples, metric: string, context: EvaluationContext) {
   const settings = { metrics: [metric], minimumSamples: 0 }
   const folds = [...Map.groupBy(blocks, (_, block) => block % FOLDS).values()].map((members) => {
     const heldOut = Uint32Array.from(members.flatMap((block) => [...block])).sort()
@@ -82,7 +82,7 @@ function createScorer({ source, blocks }: ScoredSamples, metric: string, evaluat
   return async (parameters: Float32Array): Promise<(number | undefined)[]> => {
     const evaluations: NodeEvaluation[] = []
     for (const fold of folds)
-      evaluations.push(await evaluateSamples(fold, parameters, { ...evaluator, settings }))
+      evaluations.push(await evaluateSamples(fold, parameters, { ...context, settings }))
     return listSubsets(evaluations).map((subset) => summarizeEvaluations(subset, settings).metrics[metric])
   }
 }

@@ -10,7 +10,7 @@ import { elementCount, getScoring } from '#training/manifest.ts'
 import { newBatch } from '#training/runtime/samples.ts'
 import { sum, sumBy } from '#util/sum.ts'
 import type { Draw } from './importance.ts'
-import type { Evaluator } from './scored-samples.ts'
+import type { EvaluationContext } from './scored-samples.ts'
 
 /** Beside so long a step, the rounding of the intercept vanishes, whatever the unit of the column. */
 const STEP = 2 ** 30
@@ -31,7 +31,7 @@ interface Probe {
 export async function findCoefficients(
   draw: Pick<Draw, 'x' | 'count' | 'parameters' | 'groups'>,
   description: DataDescription | undefined,
-  { trainer, signal }: Pick<Evaluator, 'trainer' | 'signal'>,
+  { trainer, signal }: Pick<EvaluationContext, 'trainer' | 'signal'>,
 ): Promise<Coefficients | undefined> {
   const { manifest } = trainer
   const { loss, label } = getScoring(manifest) ?? {}

@@ -8,7 +8,7 @@ import { getScoring } from '#training/manifest.ts'
 import { findCoefficients } from './coefficients.ts'
 import { type Draw, drawSamples } from './importance.ts'
 import { listInputGroups } from './input-groups.ts'
-import { evaluateSamples, type Evaluator, type ScoredSamples } from './scored-samples.ts'
+import { evaluateSamples, type EvaluationContext, type ScoredSamples } from './scored-samples.ts'
 
 export interface Evidence {
   readonly isTestSet: boolean
@@ -26,11 +26,11 @@ export async function collectEvidence(
   scored: ScoredSamples,
   parameters: Float32Array,
   { test, description }: { test: ScoredSamples | undefined; description: DataDescription | undefined },
-  evaluator: Evaluator,
+  context: EvaluationContext,
 ): Promise<Evidence | undefined> {
   const { source, table } = scored
   if (source.count < MIN_HELD_OUT) return undefined
-  const { manifest } = evaluator.trainer
+  const { manifest } = context.trainer
   const { kind, size, isMask } = describeTarget(getScoring(manifest), { isForecast: !!source.lastKnown })
   const settings = { metrics: size === 2 ? ['accuracy', 'auc'] : ['accuracy'], minimumSamples: 0 }
   const isRanked = kind === 'Classes' && !isMask && (size === 2 || scored === test)
@@ -40,8 +40,8 @@ export async function collectEvidence(
     isTestSet: scored === test,
     classes: description?.classes,
     classWeights: description?.classWeights,
-    ranking: isRanked ? await evaluateSamples(source, parameters, { ...evaluator, settings }) : undefined,
+    ranking: isRanked ? await evaluateSamples(source, parameters, { ...context, settings }) : undefined,
     draw,
-    coefficients: draw && (await findCoefficients(draw, description, evaluator)),
+    coefficients: draw && (await findCoefficients(draw, description, context)),
   }
 }

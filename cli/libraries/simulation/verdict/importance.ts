@@ -11,7 +11,7 @@ import { Random } from '#training/random.ts'
 import { selectRows, toSource } from '#training/runtime/sample-source.ts'
 import { newBatch, type Samples, sequentialIndices } from '#training/runtime/samples.ts'
 import type { InputGroup } from './input-groups.ts'
-import { evaluateBlocks, type Evaluator, type ScoredSamples } from './scored-samples.ts'
+import { evaluateBlocks, type EvaluationContext, type ScoredSamples } from './scored-samples.ts'
 
 /** As in scikit-learn. A spread needs two. */
 const SHUFFLES = [5, 2]
@@ -75,19 +75,22 @@ function weighStrata({ strata: { classes, sizes } }: Draw, count: number): numbe
 }
 
 /** Returns undefined if the metric is undefined on the samples. Values move between nodes, as in their pooled rows. */
-export async function measureImportance(job: ImportanceJob, base: Evaluator): Promise<Inputs | undefined> {
+export async function measureImportance(
+  job: ImportanceJob,
+  base: EvaluationContext,
+): Promise<Inputs | undefined> {
   const { metric, draws } = job
   const groups = draws[0]?.groups ?? []
   const plan = planShuffles(job, base.trainer.manifest)
   if (!plan) return { samples: 0, shuffles: 0, ranked: [], total: groups.length }
-  const evaluator = { ...base, settings: { metrics: [metric], minimumSamples: 0 } }
+  const context = { ...base, settings: { metrics: [metric], minimumSamples: 0 } }
   const pool = poolDraws(draws, plan.share)
   const score = async (): Promise<number> => {
     const all = []
     for (const { scored, parameters } of pool.parts)
-      all.push(await evaluateBlocks(scored, parameters, evaluator))
+      all.push(await evaluateBlocks(scored, parameters, context))
     if (all.some(({ length }) => length === 0)) return NaN
-    return summarizeEvaluations(all.flat(), evaluator.settings).metrics[metric] ?? NaN
+    return summarizeEvaluations(all.flat(), context.settings).metrics[metric] ?? NaN
   }
   const intact = await score()
   const sign = findDirection(metric) === 'Higher' ? 1 : -1

@@ -139,7 +139,7 @@ function findDependence(
 /** Evaluates any model of the engine. Only the engine knows what the `parameters` of a model mean. */
 export type Predictor = Pick<LocalTrainer, 'manifest' | 'evaluate'>
 
-export interface Evaluator {
+export interface EvaluationContext {
   readonly trainer: Predictor
   readonly settings: EvaluationSettings
   readonly signal: AbortSignal
@@ -153,12 +153,12 @@ export type BlockParameters = Float32Array | ((block: number) => Float32Array)
 export async function evaluateBlocks(
   { source, blocks, anomalies }: ScoredSamples,
   models: BlockParameters,
-  evaluator: Evaluator,
+  context: EvaluationContext,
 ): Promise<NodeEvaluation[]> {
   const evaluations: NodeEvaluation[] = []
   for (const [samplingSeed, block] of blocks.entries()) {
     const parameters = typeof models === 'function' ? models(samplingSeed) : models
-    const seeded = { ...evaluator, samplingSeed }
+    const seeded = { ...context, samplingSeed }
     const samples = applySplit(source, { training: new Uint32Array(), heldOut: block }).heldOut
     const evaluation = anomalies
       ? await rateAnomalies(samples, selectRows(anomalies, source.count, block), parameters, seeded)
@@ -173,7 +173,7 @@ export async function evaluateBlocks(
 export async function evaluateSamples(
   samples: LabeledSource,
   parameters: Float32Array,
-  { trainer, settings, ...request }: Evaluator,
+  { trainer, settings, ...request }: EvaluationContext,
 ): Promise<NodeEvaluation> {
   const { labels: y, count } = samples
   const counts =
@@ -189,7 +189,7 @@ async function rateAnomalies(
   samples: SampleSource,
   anomalies: Float32Array,
   parameters: Float32Array,
-  { trainer, signal, samplingSeed }: Evaluator,
+  { trainer, signal, samplingSeed }: EvaluationContext,
 ): Promise<NodeEvaluation> {
   const all = new Float64Array(samples.count)
   await trainer.evaluate({

@@ -10,7 +10,7 @@ import { decodeForest, encodeForest, type Forest } from '#federation/trees/fores
 import { growForest } from '#federation/trees/grow.ts'
 import { Histograms } from '#federation/trees/histograms.ts'
 import { plantForest, type Surveyed } from '#federation/trees/plant.ts'
-import { readSignature } from '#hub/compiler/trees/signature.ts'
+import { readTreeSignature } from '#hub/compiler/trees/signature.ts'
 import { loadBoostingKernels } from '#kernels/native-kernels.ts'
 import { computeClassWeights } from '#training/compiler/class-weights.ts'
 import { readModel, type SampleSource } from '#training/index.ts'
@@ -30,7 +30,7 @@ export async function loadTreeEngine(settings: AloneSettings, model: Uint8Array)
   const federated = decodeForest(shape, await readFile(files.parameters))
   // The loss of numbers is measured in this scale, so all models must share it. It does not change their predictions.
   const [center = 0, width = 1] = federated.labelScale
-  const places = readSignature(model, readModel(model)).values.map(({ place }) => place)
+  const places = readTreeSignature(model, readModel(model)).values.map(({ place }) => place)
   const opened = { predictor: createPredictor(descriptor), [Symbol.asyncDispose]: () => Promise.resolve() }
   return {
     manifest,

@@ -54,7 +54,7 @@ export function readTflite(bytes: Uint8Array, isSupported: (operator: string) =>
     description: root.string(MODEL.description),
     ...ports,
     operators: operators.map((operator) => readOperator(operator, getCode(operator), tensors)),
-    signature: signatures[0] && readSignature(signatures[0], tensors, ports),
+    signature: signatures[0] && readSignatureDef(signatures[0], tensors, ports),
     metadata,
     archive: findArchive(bytes),
   }
@@ -164,7 +164,7 @@ function readOptions(operator: TableReader, name: string): Options | undefined {
   return Object.fromEntries(known.fields.map((field, id) => [field.name, read(field, id)]))
 }
 
-function readSignature(
+function readSignatureDef(
   table: TableReader,
   tensors: readonly Tensor[],
   graph: Pick<TfliteModel, 'inputs' | 'outputs'>,
