@@ -70,6 +70,7 @@ bench: deps-cluster ## Run the benchmarks, including comparisons with other syst
 	node bench/main.ts $(T)
 
 faults: deps-cluster ## Run the fault-injection suites and write docs/reference/reliability.md [T=e2e/faults/one]
+	node e2e/cluster/main.ts tools --for apiserver
 	vitest run --project oracle --passWithNoTests $(T)
 	node e2e/faults/main.ts $(T)
 
