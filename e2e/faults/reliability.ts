@@ -171,7 +171,9 @@ export const RELIABILITY: Page = {
     },
     transfers: { text: 'Uploads and downloads over a link that disconnects or silently stalls.' },
     upgrade: {
-      text: 'Under requests, Helm upgrades the last release, rolls back after new fields were used, and upgrades again. Every stage trains a version.',
+      text:
+        'Under requests, Helm upgrades the last release, rolls back after new fields were used, and upgrades again. Every stage trains a version. ' +
+        'A rollout that the last release has started waits at its canary throughout, and is then promoted and undone.',
     },
     surge: {
       text:

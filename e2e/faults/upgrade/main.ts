@@ -1,6 +1,7 @@
 /*
  * `make faults T=e2e/faults/upgrade`: installs the last release, upgrades, uses new fields, rolls back as
  * `tributary rollback-check` advises, and upgrades again. Every stage trains a version, and every agent gets requests.
+ * The rollout of another model stays open throughout, and is then promoted and undone.
  */
 import { execFile } from 'node:child_process'
 import { type Progress, step } from '#build/common/progress.ts'
@@ -28,6 +29,7 @@ import {
   OLDER_VERSION,
   TREES,
 } from './new-fields.ts'
+import { findRolloutChanges, openRollout, STAGED, steerRollout } from './open-rollout.ts'
 import { loadRelease } from './released.ts'
 
 const MINUTE = 60_000
@@ -47,13 +49,16 @@ await runOnCluster({ name: 'upgrade', topology }, runSuite, async (cluster, prog
 
 async function runSuite(cluster: Cluster, progress: Progress) {
   const published = new Set<string>()
+  const opened = await step(progress, 'open a rollout', () => openRollout(cluster))
+  const rolloutChanges: string[] = []
   const train = async (version: number): Promise<void> => {
     await step(progress, `train version ${version}`, () => trainDigits(cluster, version))
     for (const each of await listVersions(cluster)) published.add(each)
+    rolloutChanges.push(...(await findRolloutChanges(cluster, opened)))
   }
   await deployModel(cluster, DIGITS.namespace)
   await train(2)
-  const { result: misjudged, requests } = await withRequestLoad(cluster, [DIGITS], async () => {
+  const { result: misjudged, requests } = await withRequestLoad(cluster, [DIGITS, STAGED], async () => {
     await step(progress, 'helm upgrade', () => installRelease(cluster, { chart: CHART }))
     await step(progress, 'use new fields', () => growTrees(cluster))
     await train(3)
@@ -65,13 +70,17 @@ async function runSuite(cluster: Cluster, progress: Progress) {
       await cluster.kubectl(['delete', 'federatedround', TREES.name, `--namespace=${TREES.namespace}`])
     await step(progress, 'helm rollback', () => rollBack(cluster))
     await train(4)
-    await step(progress, 'every object is Ready after the rollback', () => waitUntilReady(cluster))
+    await step(progress, 'the other objects are Ready after the rollback', () =>
+      waitUntilReady(cluster, `--namespace=${DIGITS.namespace}`),
+    )
     await step(progress, 'helm upgrade again', () => installRelease(cluster, { chart: CHART }))
     await applyNewFields(cluster)
     await train(5)
+    await step(progress, 'promote the open rollout', () => steerRollout(cluster, 'promote', 2))
     return wrong
   })
-  const objects = await waitUntilReady(cluster)
+  await step(progress, 'undo that rollout', () => steerRollout(cluster, 'undo', 1))
+  const objects = await waitUntilReady(cluster, '--all-namespaces')
   const kept = new Set(await listVersions(cluster))
   const none = { goal: 0, direction: 'atMost' } as const
   const note = `${requests.answered} answered; ${requests.failed} failed while an agent was being replaced`
@@ -86,8 +95,15 @@ async function runSuite(cluster: Cluster, progress: Progress) {
       row({
         name: 'objects that are Ready at the end',
         value: objects,
-        goal: MUST_DELETE_CAMPAIGN ? 8 : 9,
+        goal: MUST_DELETE_CAMPAIGN ? 11 : 12,
         unit: 'objects',
+      }),
+      row({
+        ...none,
+        name: 'stages that changed the step, the canary or the served versions of an open rollout',
+        value: rolloutChanges.length,
+        unit: 'stages',
+        note: rolloutChanges.join(', '),
       }),
       row({
         ...none,
@@ -125,7 +141,7 @@ async function listVersions(cluster: Cluster): Promise<string[]> {
     const { versions = [] } = (await getModel(cluster, ref))?.status ?? {}
     return versions.map(({ version, digest }) => `${ref.name} ${version} ${digest}`)
   }
-  return [...(await list(DIGITS)), ...(await list(TREES))]
+  return [...(await list(DIGITS)), ...(await list(TREES)), ...(await list(STAGED))]
 }
 
 /** Returns the fields that the command missed or listed wrongly. */
@@ -153,10 +169,10 @@ async function rollBack({ kubeconfig }: Cluster): Promise<void> {
 }
 
 /** Returns the number of objects. */
-function waitUntilReady(cluster: Cluster): Promise<number> {
+function waitUntilReady(cluster: Cluster, scope: string): Promise<number> {
   type Listed = HasConditions & { kind: string; metadata: { name: string; generation: number } }
   return waitFor({ what: 'every object to be Ready', timeoutMs: 10 * MINUTE, intervalMs: 2000 }, async () => {
-    const objects = await listObjects<Listed>(cluster, 'edgemodels,federatedrounds,deviceprofiles', '-A')
+    const objects = await listObjects<Listed>(cluster, 'edgemodels,federatedrounds,deviceprofiles', scope)
     for (const object of objects) {
       const ready = findCondition(object, 'Ready')
       if (ready?.status !== 'True' || ready.observedGeneration !== object.metadata.generation)
