@@ -77,7 +77,7 @@ class CollectorStream implements Listener<CollectorReport> {
   }
 
   receive(message: CollectorReport): Promise<void> {
-    // This code makes the collector ask for its profile.
+    // The status `unauthenticated` makes the collector call FindProfile, which confirms the deletion.
     if (this.#isOrphaned)
       throw new RequestError('unauthenticated', 'ProfileGone', 'the DeviceProfile no longer exists')
     if (!message.twins) this.#report(message)
@@ -97,7 +97,7 @@ class CollectorStream implements Listener<CollectorReport> {
     }
     const hasChanged = this.#context.collectors.report(this.#profile, node, this, report)
     if (hasChanged) this.#context.onChange(this.#profile)
-    // Twins must not wait for the API server. If it does not answer, the next report asks again.
+    // Not awaited, so that a slow API server does not delay the twins. If the check fails, the next report repeats it.
     this.#isDeleted(this.#profile, this.#openedMs)
       .then((isDeleted) => (this.#isOrphaned = isDeleted))
       .catch(() => {})

@@ -120,8 +120,8 @@ class AgentSession implements Listener<AgentReport>, AgentStream {
   }
 
   /**
-   * A dead connection looks open for a while, and an agent reports nothing until it has loaded a version. The response
-   * to a ping is what distinguishes a node that a candidate took down from one that the candidate never reached.
+   * Records that the node has received the rollouts' candidates, once it answers a ping. If the node then goes silent,
+   * this tells whether a candidate may have crashed it or never reached it: a dead connection looks open for a while.
    */
   #confirmReceipt(candidates: readonly Desired[]): void {
     const message = this.#lastSent

@@ -1,4 +1,4 @@
-// Tells a collector whether its DeviceProfile still exists. Such a collector has no valid token, because its pod was
+// Tells a collector whether its DeviceProfile still exists. The collector's token may be invalid, because its pod was
 // deleted or its node was offline for long. The token's signature still proves its namespace.
 import { RequestError } from '#federation/coordinator/errors.ts'
 import { ConcurrencyLimiter, type Limits } from '#federation/coordinator/server/concurrency-limiter.ts'
@@ -14,13 +14,13 @@ export type ProfileLookupContext = Pick<HubOptions, 'tokenKeys' | 'listProfiles'
 /** Each lookup costs requests to the API server, and a collector that is turned away asks again. */
 const LIMITS: Limits = { running: 2, waiting: 100, waitMs: 10_000 }
 
-/** How long one list of a namespace's profiles serves all of its connected collectors. */
+/** How long the list of a namespace's profiles is cached. */
 const LIST_MS = 60_000
 
 /** Rejects if the API server does not answer. `sinceMs` is a time at which the profile existed. */
 export type DeletionCheck = (profile: ProfileKey, sinceMs: number) => Promise<boolean>
 
-/** For collectors that stay connected, whose token the hub would not review again for half an hour. */
+/** Detects deleted profiles of connected collectors. The next review of their tokens may be half an hour away. */
 export function createDeletionCheck({
   listProfiles,
   clock,
@@ -28,7 +28,7 @@ export function createDeletionCheck({
   const lists = new Map<string, { atMs: number; uids: Promise<readonly string[]> }>()
   return async ({ namespace, uid }, sinceMs) => {
     const nowMs = clock.now()
-    // A list that is older than the profile would lack it too.
+    // The cached list may predate a new profile, which would then look deleted.
     if (!listProfiles || nowMs - sinceMs < LIST_MS) return false
     for (const [name, { atMs }] of lists) {
       if (nowMs - atMs < LIST_MS) break
@@ -47,7 +47,7 @@ export function createProfileLookup(context: ProfileLookupContext): CollectionSe
   return unary({ identities, logger }, async ({ profile }, { namespace, podName, nodeName }) => {
     if (!listProfiles) throw new RequestError('unavailable', 'NoApiServer', 'this hub cannot read profiles')
     const isGone = !(await limiter.run(async () => listProfiles(namespace))).includes(profile)
-    // This line is the only trace of the pod in the cluster.
+    // The pod is already deleted in the cluster, so only this warning shows that it still runs.
     if (isGone)
       logger.warn({ namespace, pod: podName, node: nodeName }, 'a collector has outlived its DeviceProfile')
     return { isGone }

@@ -64,7 +64,7 @@ function listCollectionWaits(campaign: Campaign, round: Round): Waits {
   return { untilMs: nodes.map((node) => [node, getUntilMs(node)]), areNeeded }
 }
 
-/** A zone that is below its own quorum delivers nothing, and the round waits for the zone's other nodes. */
+/** Whether a zone misses its own quorum without the disconnected nodes, and so cannot deliver the others' updates. */
 function areNeededByZone({ plan }: Campaign, round: Round, disconnected: readonly string[]): boolean {
   const absent = new Set(disconnected)
   return plan.tiers.some((zone) => {
@@ -77,7 +77,7 @@ function areNeededByZone({ plan }: Campaign, round: Round, disconnected: readonl
 function isDisconnected(campaign: Campaign, round: Round, node: string): boolean {
   if (getContactMs(campaign, round, node) === Infinity) return false
   if (campaign.plan.offlineSeconds !== undefined || campaign.startedMs > round.attempt.openedMs) return true
-  // Without offlineSeconds the plan does not say which pods are starting, so the pod must have connected before.
+  // Without offlineSeconds, the plan does not mark starting pods. To exclude them, require an earlier connection.
   const { lastSeenMs, expectedMs } = campaign.presence.get(node)
   return lastSeenMs > 0 && lastSeenMs >= expectedMs
 }

@@ -27,7 +27,7 @@ const AgentRecord = ReportedRecord.extend({
   personal: z.object({ round: z.number(), reason: z.string(), message: z.string() }).optional(),
   /** Absent if the loaded version computes on one thread. */
   threads: z.number().optional(),
-  /** Persisted, because a disconnected node may switch to this version. */
+  /** Downloaded, but not yet served. Persisted, because the node may switch to it while it is disconnected. */
   preparedVersion: z.number().optional(),
 })
 type AgentRecord = z.infer<typeof AgentRecord>
@@ -210,7 +210,7 @@ export class AgentStates {
     })
   }
 
-  /** An agent reports a model only once it has tried to load it. Until then, it must not look like a missing agent. */
+  /** Lists the connected agents that are still loading the model and have not reported, so that none looks missing. */
   listUnreported(): AgentState[] {
     const nodes = [...this.#connected].filter((node) => !this.#records.has(node))
     return nodes.map((node) => AgentState.fromPartial({ node, connected: true }))

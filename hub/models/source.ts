@@ -14,7 +14,7 @@ export interface SourceRequest {
 }
 
 export interface InspectedFile {
-  /** That of the ConfigMap. */
+  /** The ConfigMap's metadata.resourceVersion. */
   readonly resourceVersion: string | undefined
   /** Undefined if the key is missing. */
   readonly digest: string | undefined

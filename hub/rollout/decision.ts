@@ -91,7 +91,7 @@ function listReachable(
   const isReachable = (node: FleetNode): boolean => {
     // An agent accepts a downgrade only to the stable version, which is re-signed for that purpose.
     if (getInstalledVersion(node) > (candidate?.version ?? 0)) return false
-    // A node must not serve a rejected version for the hours that it may wait to switch, so it rolls back first.
+    // The switch to the candidate may wait for hours, so a node that serves a rejected version rolls back first.
     const canRollBack = node.lastFailedVersion !== progress.stable
     if (mayWait && canRollBack && isRolledBack(progress, getInstalledVersion(node))) return false
     if (node.wasNotified) return true

@@ -83,7 +83,7 @@ export class FleetView {
     })
   }
 
-  /** Call after a decision. `notified` lists all nodes that may have received the candidate. */
+  /** Records when each node was first sent the candidate. `notified` lists all nodes that may have received it. */
   recordNotified(nodes: readonly FleetNode[], notified: readonly string[], nowMs: number): void {
     const times = new Map(nodes.map((node) => [node.name, node.wasNotified ? node.notifiedMs : nowMs]))
     this.#notifiedMs = new Map(notified.map((name) => [name, times.get(name)]))
@@ -117,7 +117,7 @@ export class FleetView {
     return counts?.map(({ metric, bad, total }) => ({ metric, bad, total }))
   }
 
-  /** Whether all connected agents have only just connected. The first of them must not take the others' places. */
+  /** Whether the fleet is reconnecting after an outage. Canaries that are not back yet must not be replaced then. */
   #isFleetReturning(nowMs: number): boolean {
     const { plan, agents } = this.#model
     const connected = plan.servingNodes

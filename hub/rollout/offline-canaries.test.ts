@@ -6,7 +6,7 @@ const DAY = 86_400
 const ALL = { nodes: '100%', minReadySeconds: 0 }
 const ONE_DAY = [{ nodes: 1, minReadySeconds: DAY }, ALL]
 const GATES = [{ metric: 'errorRate', atMost: 0.05 }]
-/** The tests begin shortly after midnight. */
+/** The window opens at 02:00. The tests begin shortly after midnight, while it is closed. */
 const WINDOWS = [{ schedule: '0 2 * * *', durationSeconds: 3600, timeZone: 'UTC' }]
 
 /** Six nodes that serve version 1. Each online node repeats its last report whenever time passes. */

@@ -15,7 +15,7 @@ export interface RoundParticipation {
   readonly round: number
   readonly asked: readonly string[]
   readonly counted: readonly string[]
-  /** Such a node misses the round even if it is not asked. Otherwise, a node that stays offline is never named. */
+  /** An offline node misses the round even if it was not asked, so that the status also lists nodes that stay away. */
   readonly isOffline?: (node: string) => boolean
   /** Only with FedBuff. */
   readonly bufferSize?: number | undefined

@@ -56,7 +56,7 @@ export function findMeasuredWeights(
 ): number[] | undefined {
   const { evaluation, holdoutFraction } = plan.training.local
   if (!readEvaluationSettings(evaluation)?.storesClassWeights) return undefined
-  // A single burst of cases can fill the newest hundredth of a log.
+  // A refit measures no weights: it holds out only 1 % of the samples, which may all come from one incident.
   return holdoutFraction > REFIT_HOLDOUT ? (decodeDetails(summary)?.classWeights ?? []) : []
 }
 

@@ -15,7 +15,7 @@ export function hasEnough({ attempt }: Round): boolean {
   return attemptsWithEnough.has(attempt)
 }
 
-/** Whether the round closes without nodes that are still connected and working. */
+/** Whether the round may close without waiting for nodes that are still connected and training. */
 export function cutsOff({ attempt }: Round): boolean {
   return attempt.enoughUpdates !== undefined || attempt.probing !== undefined
 }
@@ -31,7 +31,7 @@ export function checkEnough(campaign: Campaign, nowMs: number): void {
   const unmergeable = campaign.strategy.precondition(accepted.size) !== undefined
   const delivered = { ...facts, accepted, unmergeable }
   if (decideRound(delivered, nowMs).act !== 'commit') return
-  // Zones that have all their updates deliver without being told.
+  // Notify the zones only if they must stop waiting for a node. A zone with all its updates delivers them anyway.
   if (!cutsOff(round) && !listPending(delivered).some((node) => isOffline(facts, node, nowMs))) return
   attemptsWithEnough.add(round.attempt)
   campaign.changed()

@@ -1,4 +1,4 @@
-// An edited ConfigMap behind an unchanged spec.source, on a running hub.
+// Tests what a running hub does if the model's ConfigMap is edited while spec.source stays the same.
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
@@ -34,7 +34,7 @@ beforeEach(async () => {
 })
 afterEach(async () => scenario.stop())
 
-/** Returns the model's state after a whole check. */
+/** Waits until the hub has completed a new check of the ConfigMap, and returns the model's state. */
 async function check() {
   const wanted = checks + 2
   await until(() => checks >= wanted)

@@ -20,7 +20,7 @@ interface SourceCheckContext {
   readonly onChange: (model: Model) => void
 }
 
-/** The hub may only get ConfigMaps. A watch would need the right to list those of all namespaces. */
+/** The hub polls, because a watch would need permission to list the ConfigMaps of all namespaces. */
 const DEFAULT_INTERVAL_MS = 20_000
 
 /** Returns a function that stops the checks. */
@@ -59,14 +59,14 @@ export function startSourceChecks(
   }
 }
 
-/** A deleted ConfigMap or key is no change: the hub needs the file only once. */
+/** Describes the ConfigMap's file if it differs from the one that the hub read. A deleted file is no change. */
 export function getChangedFile(model: Model): ChangedFile | undefined {
   const { sourceId, current, firstDigest } = model.checkedFile ?? {}
   if (!sourceId || !current?.digest || sourceId !== getPlannedSourceId(model.plan)) return undefined
   const read = findReadFile(model, sourceId)
-  // Older releases did not always record the digest of the file.
+  // Older releases did not always record the file's digest. Then compare with the digest at the first check.
   if (!read || current.digest === (read.digest ?? firstDigest)) return undefined
-  // The user may have pushed the file instead.
+  // Report nothing if the user has since pushed the same file as a newer version.
   const version = findVersionWithFile(model, current.digest)
   if ((version ?? 0) > (read.version ?? Infinity)) return undefined
   return {

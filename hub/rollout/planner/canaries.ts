@@ -1,4 +1,4 @@
-// Decides what happens to the place of a canary that is offline or held. Pure.
+// Decides whether a canary (a node of a rollout step) that is offline or held keeps its place in the step. Pure.
 //
 //   never received the version                        forgotten; another node takes the place
 //   left while it loaded the version, or soon after   keeps the place and blocks the step
@@ -11,7 +11,7 @@ import type { Candidate, Risk } from './progress.ts'
 import { getInstalledVersion, hasFailed, type FleetNode } from './step-nodes.ts'
 import type { PlannerInput } from './types.ts'
 
-/** A node that leaves "soon after" its switch leaves within the step's soak time, limited to this range. */
+/** A disconnect is "soon after" a switch if it is within the step's soak time, clamped to this range. */
 const MIN_PROBATION_MS = 60_000
 const MAX_PROBATION_MS = 600_000
 
@@ -26,9 +26,9 @@ export interface Canaries {
   readonly risks: NonNullable<Candidate['risks']>
   /** Offline nodes that the version may have taken down. */
   readonly lost: readonly FleetNode[]
-  /** So many nodes have left later that `lost` includes them too. */
+  /** True if most canaries are offline. `lost` then also has those that did not leave soon after their switch. */
   readonly isDwindling: boolean
-  /** The other offline nodes that left before their switch. Their places have not been tried yet. */
+  /** Offline nodes that left before they switched, and that the version is not suspected of taking down. */
   readonly unswitched: readonly FleetNode[]
   /** Nodes that may have the version, but whose places other nodes can take. */
   readonly replaceable: ReadonlySet<FleetNode>
@@ -77,21 +77,21 @@ export function forgetNotified(nodes: readonly FleetNode[], names?: ReadonlySet<
   return nodes.map((node) => (names?.has(node.name) ? { ...node, wasNotified: false } : node))
 }
 
-/** Returns undefined if nothing shows that the node has received the version. */
+/** Rates how likely the version is to blame if the node disconnects. Undefined if the node may never have got it. */
 function assessRisk(
   context: Context,
   candidate: Candidate,
   node: FleetNode,
   before: Risk | undefined,
 ): Risk | undefined {
-  // A report from before the hub's start may be days older than the node's last contact.
+  // Keep the stored risk: a report from before the hub's start may be days older than the node's last contact.
   if (node.isUnseen) return before
   if (node.version === candidate.version) {
     const soakMs = context.spec.steps[candidate.step]?.minReadyMs ?? 0
     const probationMs = Math.min(Math.max(MIN_PROBATION_MS, soakMs), MAX_PROBATION_MS)
     return node.lastReportMs - node.sinceMs < probationMs ? 'High' : 'Low'
   }
-  // What counts is whether the window was open when the node left.
+  // Keep the risk from when the node left. A rollout window that has opened or closed since must not change it.
   if (!node.isConnected && before) return before
   const hasReceived = [node.receivedVersion, node.lastVersion].includes(candidate.version)
   return assessWait(context, candidate, node) ?? (before || hasReceived ? 'High' : undefined)
@@ -105,15 +105,16 @@ function assessWait(
 ): Risk | undefined {
   if (problem?.version === version) return problem.reason === 'AgentSilent' ? 'High' : 'Low'
   if (preparedVersion !== version) return undefined
-  // A shadow trial runs the version before the window opens, and before a confirmation.
+  // A prepared version is harmless while it waits for a window or a confirmation, unless a shadow trial runs it.
   const isIdle = (isWindowAhead || spec.confirm) && !spec.steps[step]?.shadowPercent
   return isIdle ? 'Low' : 'High'
 }
 
 function isForgotten({ spec }: Context, version: number, node: FleetNode, risk: Risk | undefined): boolean {
   if (getInstalledVersion(node) === version || hasFailed(node, version)) return false
-  // A pause withdraws the version, but a node that it has just taken down still looks connected.
+  // During a pause, keep a node that has received the version: it may have just crashed and still look connected.
   if (node.isConnected) return node.isHeld || (spec.paused && node.receivedVersion !== version)
-  // If an earlier process sent the version, that process may have crashed before it stored the receipt.
+  // Forget an offline node only if this process sent it the version. An earlier process may have crashed before it
+  // could record that the version had arrived.
   return risk === undefined && node.lastReportMs < (node.notifiedMs ?? 0)
 }

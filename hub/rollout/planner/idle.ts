@@ -51,13 +51,13 @@ export function planIdle(input: PlannerInput, progress: Progress): Plan {
   return { ...base, reason: getIdleReason(behind, stable, isServed), message: count }
 }
 
-/** Offline and held nodes do not keep a rollback open, provided that another node serves the stable version. */
+/** Whether a rollback is unfinished. Offline and held nodes do not count once any node serves the stable version. */
 function isRollingBack(
   { nodes, nowMs }: PlannerInput,
   stranded: readonly FleetNode[],
   { stable, sinceMs }: { stable: number; sinceMs: number },
 ): boolean {
-  // After each restart, the hub expects every node again. That must not reopen an old rollback.
+  // Wait for offline nodes only shortly after the rollback began, or each hub restart would reopen it.
   const isRecent = nowMs - sinceMs < RECONNECT_GRACE_MS
   if (stranded.some((node) => !node.isHeld && (node.isConnected || (node.isExpected && isRecent))))
     return true

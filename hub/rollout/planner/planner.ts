@@ -164,7 +164,8 @@ function observeStep(input: PlannerInput, entered: Candidate, nodes: readonly Fl
     return { spec, candidate, canaries, places, held, members, connected, gates }
   }
   const evidence = gather()
-  // A complete step needs replacements only for untried places. A version under suspicion gets no further nodes.
+  // Replace absent canaries if the step is incomplete, or if one left before it switched. Do not replace any while lost
+  // canaries block the step, because the version may have taken them down.
   const isWorthReplacing =
     canaries.replaceable.size > 0 &&
     !isBlockedByLosses(evidence) &&

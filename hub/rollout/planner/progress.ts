@@ -50,7 +50,7 @@ const Candidate = z.object({
   excused: z.array(z.string()).optional(),
   /** The nodes that are known to have received the version, by risk. Absent in files from release 0.5.0. */
   risks: z.record(Risk, z.array(z.string())).optional(),
-  /** The time that the step has taken. Absent in files from release 0.5.0. */
+  /** The time that the step has spent waiting and soaking. Absent in files from release 0.5.0. */
   clock: StepClock.optional(),
 })
 export type Candidate = z.infer<typeof Candidate>
@@ -63,9 +63,9 @@ export const Progress = z.object({
   refused: z.array(Rejection),
   /** Gate results at the end of the last rollout. */
   gates: z.array(GateRecord).optional(),
-  /** The stable versions that led to the current one, ascending. If that is rejected, the fleet returns to the last. */
+  /** Earlier stable versions, ascending. If the current one is rejected, the fleet returns to the last of them. */
   previous: z.array(z.int()).optional(),
-  /** Versions above `stable` that were stable before, ascending. They may return until another rollout starts. */
+  /** Formerly stable versions above `stable`, ascending. They can roll out again until another version starts. */
   displaced: z.array(z.int()).optional(),
   /** The newest version at the time of the pin. Nodes that missed the pin roll back from versions up to this one. */
   pinnedAway: z.int().optional(),
@@ -109,7 +109,7 @@ function listServed({ previous = [], stable }: Progress): number[] {
 
 export function withStable(progress: Progress, stable: number): Progress {
   if (stable === progress.stable) return progress
-  // A displaced version is no rollback target, because the user moved the fleet away from it.
+  // Only older versions are rollback targets, because the user has moved the fleet away from the newer ones.
   const previous = listServed(progress).filter((version) => version < stable)
   const displaced = listDisplaced(progress, stable)
   return { ...progress, stable, previous: previous.slice(-MAX_PREVIOUS), displaced }
@@ -121,7 +121,7 @@ export function listDisplaced(progress: Progress, stable: number): number[] | un
   return above.length > 0 ? above.slice(-MAX_PREVIOUS) : undefined
 }
 
-/** Forgets the displaced versions once another one is the candidate, so that they do not start if it fails. */
+/** Clears `displaced` once a rollout starts, so that none of those versions starts if the candidate fails. */
 export function dropDisplaced(progress: Progress): Progress {
   const { candidate, displaced } = progress
   if (!candidate || !displaced) return progress

@@ -11,7 +11,7 @@ export interface StepEvidence {
   readonly spec: RolloutSpec
   readonly candidate: Candidate
   readonly canaries: Canaries
-  /** The size of the step. It has more members if canaries were replaced. */
+  /** The number of nodes that the step asks for. `members` can be longer, because replaced canaries stay in it. */
   readonly places: number
   /** The step's nodes that are on hold. */
   readonly held: readonly FleetNode[]

@@ -8,15 +8,18 @@ type StepClock = NonNullable<Candidate['clock']>
 type Context = Pick<PlannerInput, 'spec' | 'nowMs' | 'startedMs'>
 
 /**
- * A rollout that only waits should leave the disk alone. The hub persists a running clock this many times until the
- * deadline, and at most once a minute. A restart loses the time since then, which only delays the report of a stall.
+ * To limit disk writes, a running clock is persisted only this many times per deadline, and at most once a minute. A
+ * restart loses the time since the last write, which only delays the report of a stall.
  */
 const CHECKPOINTS = 10
 const MIN_CHECKPOINT_MS = 60_000
-/** A replacement canary soaks too. Further soaking counts, because restarting agents could otherwise soak forever. */
+/**
+ * Soak periods that do not count toward the deadline: one for the first canaries and one for their replacements.
+ * Further soaking counts, because agents that keep restarting could otherwise soak forever.
+ */
 const FREE_SOAKS = 2
 
-/** Returns the step's clock and the state to report for a wait. */
+/** Advances the step's clock, and returns the wait's status, or ProgressDeadlineExceeded after the deadline. */
 export function applyDeadline(
   context: Context,
   candidate: Candidate,
@@ -32,7 +35,7 @@ export function applyDeadline(
   return { ...wait, clock, reason: 'ProgressDeadlineExceeded', message }
 }
 
-/** `leftMs` is the time until the deadline, and `freeMs` is the soak time that is still free. */
+/** `leftMs` is the time until the deadline. `freeMs` is how much more soaking will not count toward it. */
 function advanceClock(
   { spec, nowMs, startedMs = 0 }: Context,
   candidate: Candidate,
@@ -45,7 +48,7 @@ function advanceClock(
   const clock = { ...before, ...counted, running, sinceMs: nowMs }
   const freeMs = FREE_SOAKS * (spec.steps[step]?.minReadyMs ?? 0) - clock.soakingMs
   const leftMs = spec.progressDeadlineMs - clock.waitingMs + Math.min(0, freeMs)
-  // The end of the deadline is persisted at once, so that it outlasts a restart. The time after it is not.
+  // Persist the clock at each checkpoint, and once when the deadline passes, so that a restart remembers the stall.
   const checkpointMs = Math.max(MIN_CHECKPOINT_MS, spec.progressDeadlineMs / CHECKPOINTS)
   const isCheckpoint = leftMs > 0 ? passedMs >= checkpointMs : leftMs + passedMs > 0
   const isDue = running !== before.running || (running && isCheckpoint)

@@ -7,7 +7,7 @@ export interface StepWait {
   readonly reason: Reason
   readonly message: string
   readonly wakeAtMs?: number
-  /** The step waits on the user's order or because the hub was down, so the time is no stall. */
+  /** The wait does not count toward the progress deadline, because the user asked for it or the hub was down. */
   readonly isExcused?: boolean
 }
 
@@ -83,7 +83,7 @@ function describeLosses({ canaries, candidate: { version } }: StepEvidence, coun
   return { reason, message: `${count}; the step is blocked because ${cause}` }
 }
 
-/** Whether the `lacking` nodes wait for a window, a confirmation or a shadow trial, or all nodes are held. */
+/** Whether the user asked for this wait: by a window, a confirmation, a shadow trial, or a hold on all nodes. */
 function isOrdered(
   { spec, candidate, members, held }: StepEvidence,
   lacking: readonly FleetNode[],
@@ -104,8 +104,8 @@ function explainAbsence({ members, connected, held }: StepEvidence, lacking: rea
 }
 
 /**
- * The soak begins with the last switch among the nodes that first filled the places, even if that node has left.
- * Replacements delay it only until half of the connected nodes have soaked, or steady churn would never let it end.
+ * The soak begins when the last of the step's original nodes switched, even if that node has left. If it is later, the
+ * median switch time of the connected nodes applies. Waiting for every replacement could take forever.
  */
 function getSoakStartMs(evidence: StepEvidence): number {
   const { spec, candidate, canaries, members, places } = evidence

@@ -10,7 +10,7 @@ export interface FleetNode {
   readonly isExpected: boolean
   /** The node was sent the candidate, so it may have loaded it without reporting that yet. */
   readonly wasNotified: boolean
-  /** When this process first sent it. */
+  /** When this process first sent the candidate to the node. */
   readonly notifiedMs?: number | undefined
   /** The candidate that the hub has sent to the node, if the connection was still alive afterward. */
   readonly receivedVersion?: number | undefined
@@ -27,7 +27,7 @@ export interface FleetNode {
   readonly preparedVersion?: number | undefined
   /** The version that failed to load, shadow or serve on this node; 0 if none. */
   readonly failedVersion: number
-  /** The last such version that this process has seen, even if the agent no longer reports the failure. */
+  /** The last `failedVersion` that this process has seen, even if the agent no longer reports the failure. */
   readonly lastFailedVersion?: number | undefined
   /** Any failure that the agent reports, including those not caused by the version. */
   readonly problem?:
@@ -97,7 +97,7 @@ export function selectStepNodes(
   return nodes.filter((node) => chosen.has(node))
 }
 
-/** Returns the `seated` nodes, and the first of the other `nodes` for each place that the steps have left. */
+/** Returns the `seated` nodes, plus as many of `nodes`, in order, as each step needs to reach its size. */
 export function fillPlaces(
   nodes: readonly FleetNode[],
   steps: readonly Step[],

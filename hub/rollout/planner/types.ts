@@ -44,7 +44,7 @@ export interface PlannerInput {
   readonly nowMs: number
   /** When this process began to plan the rollout. */
   readonly startedMs?: number
-  /** The windows are closed, and one of them will open. */
+  /** No rollout window is open now, but one will open later. */
   readonly isWindowAhead?: boolean
   /** Evaluates a gate on the connected nodes of a step. */
   readonly evaluateGate: (gate: Gate, version: number, nodes: readonly FleetNode[]) => GateResult
@@ -71,7 +71,7 @@ export interface Plan {
   readonly progress: Progress
   /** The nodes selected for the candidate. All others should have the stable version, unless they are ahead. */
   readonly chosen: ReadonlySet<string>
-  /** Nodes that were sent the candidate, but no longer count as notified. */
+  /** Nodes that were sent the candidate but are treated as if they were not, e.g. because it never arrived. */
   readonly forgotten?: ReadonlySet<string>
   readonly reason: Reason
   readonly message: string

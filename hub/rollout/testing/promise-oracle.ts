@@ -11,7 +11,7 @@ const isBlocked = ({ message }: RolloutState): boolean => message.includes('the 
 export class PromiseOracle {
   readonly #world: World
   readonly #findings: Findings
-  /** The stable versions in turn, without those that the fleet was moved back from. */
+  /** The history of stable versions, oldest first, without those that were rolled back. */
   #served = [1]
   /** Old versions that must not start unless the user asks for them. */
   readonly #barred = new Set<number>()
@@ -121,7 +121,7 @@ export class PromiseOracle {
     const soakingMs = add(this.#step.soakingMs, wasSoaking)
     const overdueMs = Math.max(0, soakingMs - (spec.steps[after.step - 1]?.minReadySeconds ?? 0) * 1000)
     const measuringMs = wasMeasuring ? add(this.#step.measuringMs, true) : 0
-    // The user has not ordered the wait for an agent that restarts or is lost.
+    // A wait for a restarting or lost agent counts as a stall, even if the status gives a reason such as a window.
     const isDisturbed = nodes.some((node) => node.isRestarting) || isBlocked(after)
     const isOrdered = ORDERED_REASONS.includes(after.reason) && !isDisturbed
     this.#step = { uptimeMs: uptime.totalMs, isOrdered, stalledMs, soakingMs, measuringMs }

@@ -19,7 +19,7 @@ const EVENTS = 32
 const HEALING_PASSES = 14
 const REQUESTS = 500
 const WEAR_MS = 900_000
-/** A node that leaves later than this after its switch has not left soon after it. */
+/** A version is a suspect if its node goes offline within this time after switching to it. */
 const SOON_MS = 600_000
 
 export class RandomHistory implements World {
@@ -210,7 +210,7 @@ export class RandomHistory implements World {
   #restartHub(downSeconds: number): void {
     this.#hub.nowMs += downSeconds * 1000
     this.#hub.restart()
-    // The hub has not stored the receipts of these nodes yet, so the version may take one more for each.
+    // The hub may not have stored that the version reached these nodes, so it may replace them. Do not count them.
     for (const node of this.nodes) if (node.isConnected) node.killedBy = undefined
     this.uptime.currentMs = 0
     this.calmMs = 0

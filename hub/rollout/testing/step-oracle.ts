@@ -30,7 +30,7 @@ export class StepOracle {
     }
   }
 
-  /** Without a step, the whole rollout is promoted. */
+  /** Marks the steps up to `step` as passed, or all steps if `step` is undefined. */
   promote(version: number, step?: number): void {
     const { steps } = this.#world.spec
     for (const each of steps.slice(0, step)) this.#passed.add(toKey(version, each))

@@ -95,7 +95,7 @@ export class TestHub {
     this.receive(node)
   }
 
-  /** The node's connection responds to the ping that follows its desired state. */
+  /** Simulates the node's answer to the hub's ping, which confirms that the candidate has reached the node. */
   receive(node: string): void {
     const target = this.decider.getTarget(node)
     this.agents.setReceived(node, target?.handling?.candidate ? target.version.version : undefined)

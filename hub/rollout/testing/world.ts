@@ -22,7 +22,7 @@ export interface SimulatedNode {
   confirmedVersion?: number | undefined
   /** The version that the hub wants on the node, whether or not the node has heard of it. */
   sentVersion: number
-  /** The last version that reached the node, if it could have taken the node down since. */
+  /** The version that the hub may blame if the node goes offline now. */
   suspectVersion?: number | undefined
   killedBy?: number | undefined
 }
