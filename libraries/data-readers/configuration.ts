@@ -164,7 +164,7 @@ const OwnFields = z.strictObject({
   where: z.record(ColumnName, z.array(Cell).min(1).max(64)).optional(),
   /** Set by a site: `where` must keep this many rows, and leave out none or this many. */
   minFilteredRows: z.int().min(1).optional(),
-  /** Set by a site: the columns that say whose row it is. Every floor then counts people. */
+  /** Set by a site: the columns that identify a row's person. Minimum counts then count people instead of rows. */
   person: z.array(ColumnName).min(1).max(8).optional(),
   /** Set by a site: the only columns that the reader may infer to hold tags, values or times of day. */
   inferableColumns: z.array(ColumnName).optional(),

@@ -108,7 +108,10 @@ export async function readDelayedLabels(
   }
 }
 
-/** Call it after the samples were built. The message leaves a site, so it does not have the count. */
+/**
+ * Throws if too few log rows have labeled a sample. Call it after the samples are built. The center sees the message,
+ * so it omits the actual count.
+ */
 export function checkMinRows({ minRows = 0 }: LabelsFrom, { used }: DelayedLabels): void {
   if (used.size >= minRows) return
   throw new MismatchError(

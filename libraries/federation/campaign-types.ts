@@ -294,5 +294,5 @@ export function getAssignedType(local: LocalTraining): CampaignType {
   return type.trainer === engine ? type : findType('Training', engine)
 }
 
-/** A refit trains on nearly all samples, because every campaign holds out some. Scores on that share mean little. */
+/** The share that a refit (a rerun on nearly all samples) holds out. Scores on so few samples mean little. */
 export const REFIT_HOLDOUT = 0.01

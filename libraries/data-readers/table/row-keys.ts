@@ -18,7 +18,7 @@ export interface RowKeySettings {
   readonly time?: TimeSettings | undefined
   /** Columns that identify a row's group, such as a device id. */
   readonly groupBy?: readonly string[] | undefined
-  /** See windows/people.ts. */
+  /** Columns that identify a row's person. See windows/people.ts. */
   readonly person?: readonly string[] | undefined
   readonly where?: Where | undefined
   /**

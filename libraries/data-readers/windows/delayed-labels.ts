@@ -47,7 +47,7 @@ export class DelayedLabels {
   readonly #newest: number
   /** The rows that follow a sample in time, whether or not the log covers that sample. Set by `match`. */
   readonly found = new Set<number>()
-  /** Those of them that have given a sample its label. */
+  /** The rows in `found` that have given a sample its label. */
   readonly used = new Set<number>()
   #uncovered = 0
   #firstEnd = Infinity
@@ -93,7 +93,7 @@ export class DelayedLabels {
     return { labels, labelRows, labelTimes }
   }
 
-  /** The samples that lack a label because the log does not cover their wait. Read it after `match`. */
+  /** How many samples lack a label because the log does not cover the time after them. Read it after `match`. */
   get uncovered(): number {
     return this.#uncovered
   }

@@ -1,4 +1,4 @@
-// A site's owner can name the column of the person. It is read as a further group, so that no sample mixes people.
+// A site's owner can name the columns that identify a person. They are added to `groupBy`, so no sample mixes people.
 import { sumBy } from '#util/sum.ts'
 import { KeyColumn } from '../table/key-column.ts'
 import { isNoId, type RowKeySettings } from '../table/row-keys.ts'
@@ -10,17 +10,17 @@ type Settings = Pick<RowKeySettings, 'groupBy' | 'person'>
 export interface GroupIds {
   /** An id for each group number. With them, the samples get `groups`. */
   readonly groupIds?: Float64Array | undefined
-  /** The same for `people`. */
+  /** A person's id for each group number. With them, the samples get `people`. */
   readonly personIds?: Float64Array | undefined
 }
 
-/** The data set's own groups come first. */
+/** Appends the person's columns to `groupBy`. They go last, so that the original groups are a prefix of the key. */
 export function withPersonGroups<Given extends Settings>(settings: Given): Given {
   const { groupBy = [], person } = settings
   return person ? { ...settings, groupBy: [...new Set([...groupBy, ...person])] } : settings
 }
 
-/** Returns an id for the person of each group number. All cells such as NULL count as one person. */
+/** Returns the person's id for each group number. All rows with a missing id, such as NULL, count as one person. */
 export function identifyPeople({ settings }: RawTable): Float64Array | undefined {
   const { groupBy = [], person, groupNumbers } = settings
   if (!person) return undefined
@@ -31,7 +31,7 @@ export function identifyPeople({ settings }: RawTable): Float64Array | undefined
   return hashGroupIds(groupNumbers.listGroupCells(groupBy).map(toPerson))
 }
 
-/** Single rows are ordered only by the data set's own groups, so that naming the person changes no split. */
+/** Undoes the grouping by person if samples are single rows, so that `person` changes neither order nor split. */
 export function getOrderingGroups(
   groups: Uint32Array | undefined,
   {
@@ -59,8 +59,8 @@ export function identifyRows(
 }
 
 /**
- * Counts the people of whom `where` keeps a row, and those of whom it leaves one out. No other cell of such a row is
- * parsed, so this reads the ids again.
+ * Counts the people who have a row that `where` keeps, and the people who have a row that it drops. The main read does
+ * not parse the ids of dropped rows, so this reads the source again.
  */
 export async function countFilteredPeople(
   source: DataSource,
@@ -78,7 +78,8 @@ export async function countFilteredPeople(
     featureColumns: [],
     labelColumns: [],
   }
-  // Under a protected unit, no cell makes the read fail. A JSON object is a row only if it has a value besides its group.
+  // `protectedUnit` keeps invalid cells from failing the read. `extraKeys` reads the ids as values too, because the
+  // reader skips a JSON object that has only group columns.
   const extraKeys = person.map(
     (name) =>
       new KeyColumn(

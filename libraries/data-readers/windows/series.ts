@@ -32,7 +32,7 @@ export interface Series {
   readonly mayLackValues: boolean
   /** By group number. Absent unless a split or a warning needs them. See `hashGroupIds`. */
   readonly groupIds?: Float64Array | undefined
-  /** By group number. */
+  /** The person's id for each group number. Absent unless a site names the person's columns. */
   readonly personIds?: Float64Array | undefined
   /** Returns the groupBy cells of each group that has rows, by its number. */
   readonly listGroups: () => Map<number, readonly string[]>
@@ -84,7 +84,7 @@ function identifyGroups(
 ): Series['groupIds'] {
   const needsIds = settings.protectedUnit?.groupBy ?? settings.splitsGroups ?? !hasWindows
   if (!settings.groupBy || !needsIds) return undefined
-  // The split keeps the data set's own groups together, also if they have several people.
+  // Leave the appended person's columns out of the id, so that the split keeps a group with several people together.
   const own = settings.person && new Set(settings.groupBy).size
   return hashGroupIds(groupNumbers.listGroupCells(groupBy).map((cells) => cells.slice(0, own)))
 }
@@ -95,7 +95,7 @@ async function checkKept(source: DataSource, raw: RawTable, settings: SeriesSett
   checkFiltered(countKept(raw), raw.table.skipped, minimum)
   if (!settings.person || minimum === undefined) return
   const { kept, filtered } = await countFilteredPeople(source, settings)
-  // Rows without an id belong to somebody too.
+  // If `where` has dropped only rows without an id, count them as one person.
   checkFiltered(kept, { filtered: filtered || Math.sign(raw.table.skipped?.filtered ?? 0) }, minimum)
 }
 

@@ -5,7 +5,7 @@ import { sum, sumBy } from '#util/sum.ts'
 import { measureClassWeights } from './class-weights.ts'
 import { toHistogram } from './score-histogram.ts'
 
-/** Draws labels from real probabilities, and returns them with those of a model that was trained with `weights`. */
+/** Draws samples, each with its label and the probabilities that a model trained with `weights` would predict. */
 function draw(shares: readonly number[], weights: readonly number[], count: number) {
   const random = new Random(1)
   const uniform = (): number => random.below(2 ** 30) / 2 ** 30

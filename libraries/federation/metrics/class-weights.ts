@@ -1,17 +1,17 @@
-// Measures by how much a model overstates the odds of each class. The weights of its training are only a guide: early
-// stopping, clipping and overfitting weaken them, so that dividing by them can halve a rare class's probabilities.
+// Measures by how much a model trained with class weights overstates the odds of each class. Early stopping, clipping
+// and overfitting weaken the weights' effect, so dividing by the training's weights would correct too much.
 import type { ClassScores, Pooled } from './metric.ts'
 import { countScores, forEachThreshold } from './score-histogram.ts'
 
-/** The count of fewer samples is mostly noise. */
+/** A class with fewer samples than this is not measured, because the result would be mostly noise. */
 export const MIN_MEASURED_CASES = 10
-/** In log-odds. No class weight comes near it. */
+/** The bound of the search in `findShift`, in log-odds. No real class weight comes near it. */
 const MAX_SHIFT = 30
 const HALVINGS = 30
 
 /**
- * Dividing by the results makes each class's probabilities add up to its count: exactly for two classes, and nearly for
- * more. A class with too few samples gets 0.
+ * Returns a weight for each class, or 0 if it has too few samples. After division by these weights, a class's predicted
+ * probabilities add up to its number of samples: exactly for two classes, and nearly for more.
  */
 export function measureClassWeights({ target, scores = [] }: Pooled, meanWeight: number): number[] {
   if (target.kind !== 'Classes') return []
@@ -20,7 +20,7 @@ export function measureClassWeights({ target, scores = [] }: Pooled, meanWeight:
     const others = countScores(ranking.negatives)
     if (Math.min(cases, others) < MIN_MEASURED_CASES * meanWeight) return target.size === 2 ? [0, 0] : 0
     const factor = Math.exp(findShift(ranking, cases))
-    // As with the weights of training, all samples together keep their weight.
+    // Normalize so that the mean weight of all samples is 1, as it is for the training's class weights.
     const scale = (cases + others) / (factor * cases + others)
     return target.size === 2 ? [scale, factor * scale] : factor * scale
   })

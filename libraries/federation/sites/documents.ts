@@ -101,8 +101,8 @@ const DOCUMENTS = {
     running: z.array(uid),
     probe: SiteProbe.optional(),
     /**
-     * The served models, if the site collects. `facts` are ModelFacts, and are parsed later. They are not among the
-     * terms, so approvals stay valid. Operators of 0.5.0 and older omit the list.
+     * The served models, if the site runs a collector. `facts` are ModelFacts, and are parsed later. The list is not
+     * part of a campaign's terms, so a change to it needs no new approval. Operators of 0.5.0 and older omit it.
      */
     models: z.array(z.object({ namespace: name, name, uid, facts: z.unknown() })).optional(),
   }),

@@ -13,7 +13,7 @@ export const ModelFacts = z.object({
   classes: z.array(name).max(65_536),
   /** Set if the output has neither one number nor a score for each class. */
   output: z.enum(['Anomaly', 'Forecast']).optional(),
-  /** What a survey must have learned before the model may command. See `listLearned`. */
+  /** The scales and means that a survey must fill in before the model may drive actuators. See `listLearned`. */
   learned: z.array(z.string()),
   isWeightsOnly: z.boolean().optional(),
 })

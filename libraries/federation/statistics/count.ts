@@ -28,7 +28,7 @@ interface Values {
 }
 
 interface Floors {
-  /** It is higher if readings are held. */
+  /** The minimum number of rows. It is raised if several rows repeat one reading; see held-floor.ts. */
   readonly rows: number
   readonly people: number
 }
@@ -102,7 +102,7 @@ function countColumn(column: RequestedColumn, all: Values, floors: Floors): Colu
   }
 }
 
-/** A person's rows may hide each other, so the rule also applies to the people's means. */
+/** Whether the mean and deviation would reveal a value. Also tests each person's mean, as one may have many rows. */
 function reveals({ values, people }: Values, floors: Floors, known?: Iterable<number>): boolean {
   if (isRevealing(values, floors.rows, known)) return true
   return people !== undefined && isRevealing(averageByPerson(values, people), floors.people)

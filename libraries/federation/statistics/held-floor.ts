@@ -1,5 +1,5 @@
-// A held value repeats one reading in many samples, and a person can have many, so a floor on samples must rise to
-// cover as many real readings and people.
+// Raises a minimum count of samples (a floor) until it covers as many distinct readings and people. A held value, which
+// is a reading that is carried forward, appears in many samples, and so can one person.
 import { sum } from '#util/sum.ts'
 import type { MinCount, People } from './people.ts'
 
@@ -10,7 +10,7 @@ export interface HeldSamples {
   readonly people?: People | undefined
 }
 
-/** Returns how many samples always contain `floor` readings and people. It exceeds `count` if all of them do not. */
+/** Returns how many samples always include `floor` distinct readings and people. Above `count` if no number does. */
 export function raiseFloor(floor: number, { count, readingRows, people }: HeldSamples): number {
   if (floor <= 1) return floor
   const width = (readingRows?.length ?? 0) / count
@@ -24,12 +24,12 @@ export function raiseFloor(floor: number, { count, readingRows, people }: HeldSa
   return raised
 }
 
-/** For a Tally, which counts people one by one, so that they need not raise the count. */
+/** Like `raiseFloor`, but raises the count only for repeated readings, because a Tally counts people itself. */
 export function toMinCount(floor: number, { count, readingRows, people }: HeldSamples): MinCount {
   return { count: raiseFloor(floor, { count, readingRows }), people: people && { ids: people, count: floor } }
 }
 
-/** Sorts `owners` in place. */
+/** Returns how many entries of `owners` always include `floor` distinct values. Sorts `owners` in place. */
 function countEnough(floor: number, owners: Uint32Array | Float64Array): number {
   owners.sort()
   const repeats = new Uint32Array(owners.length)

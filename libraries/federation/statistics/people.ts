@@ -1,12 +1,12 @@
-// Counts people where a site's policy names them. One person can have any number of samples.
+// Applies minimum counts to people, if a site's policy has a `person` column. One person can have many samples.
 
 /** The id of each sample's person. */
 export type People = Float64Array
 
 export interface MinCount {
-  /** The number of samples, which is higher if readings are held. */
+  /** The minimum number of samples. It is raised if several samples repeat one reading; see held-floor.ts. */
   readonly count: number
-  /** `ids` is in the order of the samples. */
+  /** The person of each sample, and the minimum number of different people. */
   readonly people?: { readonly ids: People; readonly count: number } | undefined
 }
 
@@ -50,8 +50,8 @@ export function averageByPerson(values: Float32Array | Float64Array, people: Peo
 }
 
 /**
- * Hides the rows of cells with too few people. The total is known, so the hidden rows must have enough people too: the
- * fullest cell gives up those who have the fewest rows in it.
+ * Returns whether a histogram may count a row. Rows in cells with fewer than `floor` people are hidden. The total
+ * reveals their number, so people from the fullest cell are hidden too, until the hidden rows have `floor` people.
  * @param places each row's cell
  */
 export function findVisibleRows(

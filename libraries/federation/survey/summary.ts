@@ -145,7 +145,7 @@ function summarizeColumns(
   })
 }
 
-/** Returns the means of the people who have a value in a column. One person's rows would hide each other as outliers. */
+/** Returns each person's mean in a column. An outlier with many rows stands out only among these means. */
 function averageColumns(
   people: People,
   columns: number,

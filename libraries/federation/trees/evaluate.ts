@@ -22,7 +22,7 @@ export async function evaluateForest(
     const predictions = predictBlock(block, forest, manifest)
     const labels = y.subarray(first * perRow, end * perRow)
     const size = predictions.length / labels.length
-    // A view for each row would cost more than the row's loss.
+    // One buffer serves all rows, because a subarray per row would cost more than computing the row's loss.
     const own = new Array<number>(size).fill(0)
     labels.forEach((label, index) => {
       if (Number.isNaN(label) || (label < 0 && y instanceof Int32Array)) return

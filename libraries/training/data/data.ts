@@ -219,7 +219,7 @@ function describeThresholds(model: Uint8Array, planned: PlannedData): DataDescri
   return describeClassThreshold(model, planned)
 }
 
-/** An imported version keeps its class weights too. Its outputs stay in their order, whatever the classes are called. */
+/** Keeps the class weights that an imported file has. They apply by position, so only their number must match. */
 function keepClassWeights(model: Uint8Array, { classes }: PlannedData): DataDescription {
   const { classWeights, trainingWeights, roughWeights } = tryCall(() => descriptionIn(model)) ?? {}
   return classWeights && classWeights.length === (classes ?? classWeights).length

@@ -1,15 +1,15 @@
 /* Stores in a model's description by how much it overstates the odds of each class. */
 import { type DataDescription, descriptionIn, withDescription } from './data-description.ts'
 
-/** The exact weights would give away each class's count. */
+/** Weights are rounded to this many digits, because exact ones would reveal each class's number of samples. */
 const DIGITS = 3
 /** Two campaigns have weighted the classes alike if no weight differs by more than this factor. */
 const MAX_CHANGE = 1.5
 
 export interface WeightedTraining {
-  /** Absent or empty if all classes weighed the same. */
+  /** The class weights that the training used. Absent or empty if all classes weighed the same. */
   readonly trained: Iterable<number> | undefined
-  /** Absent if the campaign stores no weights. A class that was not measured has 0, or no entry. */
+  /** Their measured effect; 0 or no entry for an unmeasured class. Absent if the campaign stores no weights. */
   readonly measured: readonly number[] | undefined
   /** Whether the campaign has trained the base version further, instead of replacing it. */
   readonly continues: boolean
@@ -18,9 +18,9 @@ export interface WeightedTraining {
 type StoredWeights = Pick<DataDescription, 'classWeights' | 'trainingWeights' | 'roughWeights'>
 
 /**
- * A class that was not measured, as in a refit, takes the effect that the same training had in `base`. In a model that
- * trains on, the effect grows towards the full weight, so half of that way is a guess. Without such a base, the guess
- * is the full weight.
+ * Returns the weights to store. An unmeasured class, as in a refit, gets its training weight times the ratio of
+ * measured to training weight in `base`, or times 1 if that is unknown. If the campaign continues `base`, the ratio
+ * moves toward 1, so its square root is used.
  */
 export function describeClassWeights(
   base: DataDescription | undefined,
@@ -44,7 +44,7 @@ export function describeClassWeights(
   }
 }
 
-/** Returns each measured weight as a share of the training's, unless `base` was trained with other weights. */
+/** Returns each class's ratio of measured to training weight. Undefined if `base` has guessed or other weights. */
 function findEffects(base: StoredWeights = {}, nominal: readonly number[]): number[] | undefined {
   const { classWeights = [], trainingWeights = [], roughWeights } = base
   const isAlike = nominal.every(

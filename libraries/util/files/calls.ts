@@ -10,7 +10,7 @@ export async function mkdir(path: string): Promise<string | undefined> {
   return isScratch(path) ? blocking.mkdirSync(path, options) : await pooled.mkdir(path, options)
 }
 
-/** The methods of a FileHandle that such code uses. */
+/** The subset of FileHandle that the callers of `open` use. */
 export interface OpenFile extends AsyncDisposable {
   read(into: Uint8Array, offset: number, length: number, position: number): Promise<{ bytesRead: number }>
   writeFile(bytes: Uint8Array): Promise<void>

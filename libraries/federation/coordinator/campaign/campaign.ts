@@ -291,7 +291,7 @@ export class Campaign {
     return Math.max(deadlineMs, this.startedMs + RECONNECT_GRACE_MS)
   }
 
-  /** A pod that is new, has just started or has another parent had no chance to connect, so its silence begins now. */
+  /** Adopts the plan. A pod that is new, starting or in another zone could not connect yet, so its timeout restarts. */
   #switchPlan(plan: CheckedCampaignPlan, nowMs: number): void {
     const pods = indexPodsByNode(plan)
     for (const node of pods.keys()) {

@@ -17,7 +17,7 @@ export interface RoundFacts {
   readonly enoughUpdates?: number | undefined
   /** A round that could close without these participants waits for them only until `untilMs`. */
   readonly probes?: { readonly nodes: ReadonlySet<string>; readonly untilMs: number } | undefined
-  /** A round that has its quorum waits for each of these participants only until its time. They are then late. */
+  /** When each disconnected participant counts as offline. A round with its quorum stops waiting for it then. */
   readonly offlineMs?: ReadonlyMap<string, number>
   readonly deadlineMs: number
   /** The plan currently has no round. The deadline is suspended and accepted updates are kept. */
@@ -118,7 +118,7 @@ export function isOffline({ offlineMs }: RoundFacts, name: string, nowMs: number
   return nowMs >= (offlineMs?.get(name) ?? Infinity)
 }
 
-/** The participants that a commit at this time cuts off. At the deadline, or if they are offline, they are late instead. */
+/** Lists the pending participants whose work an early commit cancels. Offline ones count as late instead. */
 export function listCutOff(facts: RoundFacts, nowMs: number): string[] {
   const { enoughUpdates, probes, bufferSize, deadlineMs } = facts
   const cutsOff = bufferSize === undefined && (enoughUpdates !== undefined || probes !== undefined)

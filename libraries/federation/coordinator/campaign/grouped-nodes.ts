@@ -26,7 +26,7 @@ function listUnexplained(round: Round): string[] {
   return lost.filter((node) => !round.getFailure(node))
 }
 
-/** Once too few of the ungrouped nodes are left for a group, the round need not wait for the connected ones either. */
+/** Caps each ungrouped node's `offlineMs` at the time when too few of them remain online to form a group. */
 function endWithLastGroup(
   offlineMs: Map<string, number>,
   ungrouped: readonly string[],

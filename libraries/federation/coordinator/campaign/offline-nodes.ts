@@ -9,7 +9,7 @@ import type { Round } from './round.ts'
 export function getOfflineMs(campaign: Campaign, round: Round, node: string): number {
   const { offlineSeconds } = campaign.plan
   if (offlineSeconds === undefined) return Infinity
-  // A node cannot reach a process that is not running, so that time is no silence of the node.
+  // Count from this process's start at the earliest, because the node could not connect before that.
   return Math.max(getContactMs(campaign, round, node), campaign.startedMs) + offlineSeconds * 1000
 }
 
@@ -20,7 +20,7 @@ export function getContactMs(campaign: Campaign, round: Round, node: string): nu
   return Math.max(contactMs, expectedMs, getZoneContactMs(campaign, round, node))
 }
 
-/** A download can fill a slow link, so that the pod's stream ends while the pod is alive. */
+/** Counts a download as contact: on a slow link, it can make the pod's stream time out while the pod is alive. */
 export function recordDownload(campaign: Campaign, identity: ReviewedIdentity, nowMs: number): void {
   if (isParticipant(identity, campaign)) campaign.presence.recordContact(identity.nodeName ?? '', nowMs)
 }
@@ -36,7 +36,7 @@ function getZoneContactMs({ presence }: Campaign, round: Round, node: string): n
   return controllers.getReport(zone)?.contactsMs?.get(node) ?? Infinity
 }
 
-/** The nodes that have a time at which they count as offline. */
+/** Maps each disconnected node to the time from which it counts as offline. */
 export function getOfflineTimes(
   campaign: Campaign,
   round: Round,

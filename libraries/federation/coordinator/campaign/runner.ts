@@ -106,7 +106,7 @@ export class CampaignRunner {
       if (!round || this.#campaign.failure) return undefined
       const decision = await this.#decideAndRecord(round)
       if (decision.act === 'wait') {
-        // `prepare` ends the survey and notifies the zones, so it must see every node that has gone offline since it ran.
+        // Wake up when the next node counts as offline, so that `prepare` can end the survey or notify the zones.
         const offlineMs = findNextOfflineMs(this.#campaign, round, beganMs)
         const wakeAtMs = Math.min(decision.wakeAtMs ?? Infinity, offlineMs)
         return wakeAtMs === Infinity ? undefined : Math.max(1, wakeAtMs - this.#context.clock.now())

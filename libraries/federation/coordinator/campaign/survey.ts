@@ -46,7 +46,7 @@ export class Survey {
     return undefined
   }
 
-  /** Whether training can begin: a quorum has responded, and every other node has failed or has had its time. */
+  /** Whether training can begin: a quorum has responded, and every other node has failed or timed out. */
   isOver(round: Round, getUntilMs: (node: string) => number, nowMs: number): boolean {
     const { participants, minimumUpdates } = round.attempt
     if (participants.filter((node) => this.#responded.has(node)).length < minimumUpdates) return false

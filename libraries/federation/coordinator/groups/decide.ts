@@ -16,7 +16,7 @@ export interface MemberFacts {
   readonly hasFailed: boolean
   readonly isConnected: boolean
   readonly lastSeenMs: number
-  /** When it counts as offline, if it is disconnected and the plan sets such a time. */
+  /** When the member counts as offline. Set only if it is disconnected and the plan has `offlineSeconds`. */
   readonly offlineMs?: number
   /** When bytes of its masked update last arrived; 0 if none have. */
   readonly receivedMs: number
@@ -185,7 +185,7 @@ export function getGroupWaits(facts: MaskingFacts): (node: string) => number {
 function getUngroupedWaitMs(facts: MaskingFacts): number {
   if (facts.groups.length > 0) return -Infinity
   if (facts.secured > 0) return Infinity
-  // While too few nodes are ready, only the earliest time is known.
+  // While too few nodes are ready, it is unknown when groups will form. Report the middle of the attempt instead.
   const formsAtMs = getFormingTime(facts, 0)
   return formsAtMs === Infinity ? facts.deadlineMs - facts.attemptMs / 2 : formsAtMs
 }

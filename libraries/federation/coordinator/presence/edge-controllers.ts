@@ -38,7 +38,7 @@ interface ControllerState {
   record: ControllerRecord
   connection?: Connection | undefined
   lastSeenMs?: number
-  /** See `NodeRecord.contactMs`. */
+  /** When the controller last showed that it was alive. See `NodeRecord.contactMs`. */
   contactMs?: number
   report?: CheckedReport | undefined
   /** The last controller to connect cannot run the campaign. Its successor counts as outdated until it connects. */
@@ -229,7 +229,7 @@ function endGrace(state: ControllerState): void {
 /** A controller's report, truncated and restricted to the nodes of its zone. */
 export interface CheckedReport extends Omit<TierReport, 'participants' | 'transferred' | 'silences'> {
   readonly participants: ReadonlyMap<string, ParticipantState>
-  /** The last contact of each disconnected node, by this process's clock. Absent if the controller is too old. */
+  /** Each disconnected node's last contact, by this process's clock. Controllers up to 0.5.0 do not report it. */
   readonly contactsMs?: ReadonlyMap<string, number>
 }
 

@@ -18,9 +18,9 @@ export interface NodeRecord {
   readonly stream: unknown
   /** The pod's last message, or when this process noticed the end of its stream. */
   readonly lastSeenMs: number
-  /** When the pod last showed that it was alive. Uploads count, but the time needed to notice a cut link does not. */
+  /** The pod's last sign of life, including transfers. Unlike `lastSeenMs`, it excludes the wait for a ping timeout. */
   readonly contactMs: number
-  /** Since when the pod has been able to connect to its current parent, if a change of the plan caused that. */
+  /** When a new plan added the pod, marked it as started or moved it to another zone. It could not connect earlier. */
   readonly expectedMs: number
   readonly progress: Progress | undefined
   /** The round that the pod is training from, as last reported or assigned; 0 for none. */

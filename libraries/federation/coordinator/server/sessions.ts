@@ -27,8 +27,8 @@ export interface SessionOptions {
 const connections = new Map<string, { readonly session: ServerHttp2Session; silentMs: number }>()
 
 /**
- * Call while the stream is open. Once it has ended, the returned function gives the time for which its peer had been
- * silent by then. That is 0 unless the server closed the connection because its pings got no response.
+ * Returns a function that tells how long the peer had been silent when its stream ended. That is 0 unless the server
+ * closed the connection because its pings got no response. Call `watchSilence` while the stream is still open.
  */
 export function watchSilence(call: { getPeer(): string }): () => number {
   const connection = connections.get(call.getPeer())

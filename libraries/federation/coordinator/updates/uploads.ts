@@ -185,7 +185,7 @@ export class Uploads {
     const senders = offered ? campaign.presence.controllers : campaign.presence
     const onBytes = (count: number): void => {
       idle.touch()
-      // An upload can fill a slow link, so that the sender's stream ends while the sender is alive.
+      // Count the bytes as contact: on a slow link, an upload can make a live sender's stream time out.
       senders.recordContact(participant, this.#context.clock.now())
       group?.receivedMs.set(participant, this.#context.clock.now())
       this.#context.metrics.bytesReceived.inc(count)

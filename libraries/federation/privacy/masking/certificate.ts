@@ -30,7 +30,7 @@ export function readCertifiedKey(certificate: string): string | undefined {
 
 /** Enough for the peers of many groups, in less than a megabyte. */
 const MAX_VERIFIED = 1024
-/** A pod meets the same certificates in every round. An entry has all inputs of a verification that succeeded. */
+/** Caches successful verifications by all their inputs, because a pod sees the same certificates in every round. */
 const verified = new LruMap<true>(MAX_VERIFIED)
 
 export function isIssuedBy(operatorKey: string, certificate: string, { campaign, node }: Holder): boolean {

@@ -28,12 +28,12 @@ const SHARE_BYTES = 33
 const NONCE_BYTES = 12
 const TAG_BYTES = 16
 
-/** A pod has one identity. */
+/** Caches the last signer, because a pod always signs with the same identity key. */
 const getSigner = memoizeText(createSigner)
 
 /**
- * Sealing and opening need the same shared secret for a peer. Only those of the latest exchange secret are kept, and
- * that secret serves one group.
+ * Caches the secret shared with each peer, because both encrypting and decrypting need it. Each group has a new
+ * exchange secret, which replaces the cache.
  */
 const getExchange = memoizeText((exchangeSecret) => {
   const agree = createAgreement(exchangeSecret)
