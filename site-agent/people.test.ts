@@ -1,4 +1,4 @@
-// A policy that names the person: what the site refuses, how it reads the file, and what its floors count.
+// Tests the policy's `person`: what the site refuses, how it reads the file, and that minimum counts count people.
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -61,7 +61,7 @@ const DatasetPolicy = z.strictObject({
   sheet: Name.optional(),
   /** With this, `columns` lists tags. The two columns need not be listed, so no other setting can read them. */
   longForm: z.strictObject({ tagColumn: Name, valueColumn: Name }).optional(),
-  /** The columns that say whose row it is. Floors then count people, and a guarantee must protect them. */
+  /** The columns that identify a row's person. Minimum counts then count people, and a guarantee must protect each. */
   person: z.preprocess((given) => (typeof given === 'string' ? [given] : given), BOUNDS.groupBy).optional(),
   /** `columns`, `convert`, `person` and `require.groupBy` use the new names. */
   rename: reader.rename.refine(
@@ -109,7 +109,7 @@ export interface ProfileFacts {
 
 const NO_PROFILE: ProfileFacts = { datasets: new Map(), namespace: '', models: [] }
 
-/** The unit that the policy's guarantee and budget are about. Undefined means one row. */
+/** The columns that identify whom the guarantee and the budget protect, such as a patient. Undefined: each row. */
 export const getProtectedColumns = ({
   person,
   require,
@@ -255,7 +255,7 @@ function checkSensorRules(dataset: string, rules: z.infer<typeof DatasetPolicy>)
       budget,
       'require.guarantee': guarantee === 'Rows',
       'require.groupBy': groupBy,
-      // With a person, the limit is about that person.
+      // With `person`, maxEpsilon limits each person's privacy loss, which needs a Rows guarantee.
       'require.maxEpsilon': person && guarantee !== 'Any' && maxEpsilon,
     }).find(([, value]) => value) ?? []
   if (ofRows)
@@ -269,7 +269,7 @@ function checkSensorRules(dataset: string, rules: z.infer<typeof DatasetPolicy>)
     )
 }
 
-/** The center can only group by the person, and needs to for a guarantee, so a list of columns always has it. */
+/** Adds `person` to the allowed `columns`, because a guarantee must group by it. Other uses of it are refused. */
 function withPerson(dataset: string, rules: z.infer<typeof DatasetPolicy>): typeof rules {
   const { person, columns, require } = rules
   if (!person) return rules

@@ -35,10 +35,10 @@ export interface JudgedCampaign extends SiteVerdict {
 interface Findings {
   readonly policy: SitePolicy
   readonly campaigns: readonly JudgedCampaign[]
-  /** An error, a text or a list of texts, by reason. Undefined values are no problems. */
+  /** Each problem's error or messages, keyed by its reason. An undefined value means that there is no problem. */
   readonly problems: ReadonlyMap<string, unknown>
   readonly probe: SiteProbeAnswer | undefined
-  /** Set if the site has a profile, or requires acceptance. */
+  /** Set if the site has a profile, or if its policy makes the owner accept each model version. */
   readonly collection?: CollectionState | undefined
 }
 

@@ -10,7 +10,7 @@ import type { SiteProfile } from './collection/profile.ts'
 import { type SitePolicy, readPolicy, toPolicy } from './policy.ts'
 import type { SitePaths } from './state.ts'
 
-/** An invalid policy refuses all campaigns, so only its fields about serving are needed. */
+/** The last valid settings. Only the policy's serving fields are kept: while it is invalid, no campaign runs. */
 const KeptSettings = z.object({
   formatVersion,
   profile: z.string(),
@@ -39,7 +39,7 @@ export class OwnerSettings {
     this.#file = sources.profile && new ProfileFile(sources.profile, paths)
   }
 
-  /** Throws a SettingsError if a file is invalid, and no earlier settings can stand in. */
+  /** Throws a SettingsError if a file is invalid and there are no stored settings to fall back on. */
   static async open(sources: SettingsSources, paths: SitePaths): Promise<OwnerSettings> {
     const settings = new OwnerSettings(sources, paths)
     const problems = new Map<string, unknown>()
@@ -58,7 +58,7 @@ export class OwnerSettings {
     const policy = await readPolicy(file, datasets, profile).catch(
       (error: unknown) => void problems.set('PolicyInvalid', error),
     )
-    // A new actuator must not run under a policy that the owner has since tried to tighten.
+    // Adopt an edited profile only with a valid policy, or a new actuator could run under outdated, looser rules.
     if (policy) Object.assign(this, { policy, profile })
     return policy
   }
@@ -73,7 +73,7 @@ export class OwnerSettings {
     }
     const digest = digestValue(record)
     this.#stored ||= digestValue(await readRecord(this.#paths.settings, KeptSettings).catch(() => undefined))
-    // A profile that the owner has taken away must not come back in place of a later, invalid one.
+    // Without a profile, delete the record, so that the old profile cannot become the fallback for a later one.
     if (digest !== this.#stored)
       await (record ? writeRecord(this.#paths.settings, record) : rm(this.#paths.settings))
     this.#stored = digest

@@ -99,7 +99,7 @@ export const LocalStatus = z.object({
   connection: z.string(),
   problems: z.array(z.string()),
   datasets: z.array(z.string()),
-  /** These three are set if the site has a profile. */
+  /** `collection`, `questions` and `acceptances` are set if the site has a profile. */
   collection: z.array(z.string()).optional(),
   questions: z.array(Question).optional(),
   /** The IDs of the earlier decisions about models that still have an effect. */

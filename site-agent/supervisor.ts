@@ -82,7 +82,7 @@ export class Supervisor {
   async #planCollection(jobs: Map<string, SiteJob>): Promise<CollectionState | undefined> {
     const { documents, paths, processes, settings, secretsFolder } = this.#context
     const { profile, policy } = settings
-    // What the owner has accepted stays held even while the profile is left out.
+    // With `acceptance: EachVersion`, plan even without a profile, so that the accepted versions stay in place.
     if (!profile && policy.acceptance === 'Automatic') {
       processes.setRules(undefined)
       return undefined

@@ -1,4 +1,4 @@
-// The agent's real installer and store under the site's guard, with a center that does what it likes.
+// Tests the site's model guard with the agent's real installer and store, against a center that offers any version.
 import { generateKeyPairSync } from 'node:crypto'
 import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -49,7 +49,7 @@ class Plant {
     this.#acceptance = acceptance
   }
 
-  /** The digest of the version that answers the collector. */
+  /** The digest of the version whose predictions the collector would get, and that therefore drives the actuators. */
   get commanding(): string | undefined {
     const found = this.#context.catalog.find('study.wear')
     const isAdmitted = found.kind === 'found' && this.#guard.admits('study.wear', found.serving)
@@ -87,7 +87,7 @@ class Plant {
     await restoreModels(this.#context)
   }
 
-  /** Signs anew, as the hub does for a rollback. Returns the digest of the model's file. */
+  /** Offers a version with a fresh signature, as the hub does for a rollback. Returns the digest of its file. */
   offer(options: PublishOptions, uid = 'first'): string {
     const created = new Date((this.#signedMs += 1000)).toISOString()
     const published = publish({ ...MODEL, ...options, signed: { uid, created } })
@@ -107,7 +107,7 @@ class Plant {
     await writeDecision(this.#paths, id, { formatVersion: 1, isApproved, time: '', review: [] })
   }
 
-  /** The site and its agent take turns. */
+  /** Runs one cycle: the site plans its rules, the agent installs models, and the site plans again. */
   async settle(): Promise<void> {
     await this.#plan()
     await installModels(

@@ -16,21 +16,21 @@ import { type CommandRule, type ModelShape, type ServedVersions, findObjection }
 const AcceptanceRecord = z.object({
   formatVersion,
   model: z.string(),
-  /** Counts the acceptances. It is part of each ID, so that an old decision cannot cover a return to the old state. */
+  /** Counts the acceptances. It is part of each decision's ID, so going back to an old version needs a new decision. */
   serial: z.int(),
   /** The first facts that the center has sent, or those that the owner has accepted since. */
   facts: ModelFacts,
-  /** The decision about these facts, unless they are the first. */
+  /** The ID of the decision that accepted `facts`. Absent for the first facts, which need no decision. */
   factsId: z.string().optional(),
-  /** In the order of CommandRule.digests, each with its decision. */
+  /** The accepted versions, the most recently accepted first, each with the ID of its decision. */
   versions: z.array(z.object({ digest: z.string(), id: z.string() })).max(2),
 })
 type AcceptanceRecord = z.infer<typeof AcceptanceRecord>
 
 export interface ModelSituation {
-  /** The qualified name. */
+  /** The model's qualified name: NAMESPACE.NAME. */
   readonly model: string
-  /** Absent if the orders do not have the model. */
+  /** The center's current description of the model. Absent if the center's orders do not list the model. */
   readonly offered: ModelFacts | undefined
   /** The orders list models, but not this one. */
   readonly isUnassigned?: boolean
@@ -39,13 +39,13 @@ export interface ModelSituation {
 }
 
 export interface ModelVerdict {
-  /** For the collector. They outlast an unassignment. */
+  /** The accepted facts, for the collector. They remain even if the center no longer assigns the model. */
   readonly facts?: ModelFacts
   readonly rule: CommandRule
   readonly question?: Question | undefined
   /** Completes the sentence "model NAME …". */
   readonly state: string
-  /** The state is a problem, which no decision of the owner would end. */
+  /** `state` describes a problem that the owner cannot solve by accepting something. */
   readonly isStuck?: boolean
   /** The earlier decisions that are in force. */
   readonly ids?: readonly string[]
@@ -68,7 +68,7 @@ export async function judgeModel(
   situation: ModelSituation,
 ): Promise<ModelVerdict | undefined> {
   const { model, offered } = situation
-  // A qualified name may be too long for a file.
+  // The file is named by a hash, because the model's name may be too long for a file name.
   const file = join(paths.acceptances, `${digestHex(digestValue(model))}.json`)
   const stored = await readRecord(file, AcceptanceRecord)
   const first = stored ?? (offered && { formatVersion: 1, model, serial: 0, facts: offered, versions: [] })
@@ -80,7 +80,7 @@ export async function judgeModel(
     if (digestValue(record) !== digestValue(stored)) await writeRecord(file, record)
   } catch (error) {
     if (!stored) throw error
-    // A full disk must not stop the version that was accepted before.
+    // Fall back on the stored record, so that a full disk does not stop the version that was accepted before.
     const verdict = await toVerdict(stored, situation, decide)
     return {
       ...verdict,
@@ -92,8 +92,8 @@ export async function judgeModel(
 }
 
 /**
- * Lists the accepted versions of all models. An actuator may be out of the profile only for its maintenance, so its
- * version stays held. A damaged record is reported when its model is judged.
+ * Lists the accepted versions of all models, including those that no actuator uses now: one may be out of the profile
+ * only for maintenance. Skips damaged records, which `judgeModel` reports.
  */
 export async function listAccepted(
   paths: SitePaths,
@@ -136,7 +136,10 @@ async function applyDecisions(
   return followAgent(record, situation)
 }
 
-/** An accepted version keeps its facts. They say whether it is trained, so others could make it command. */
+/**
+ * Updates the record after the agent has switched versions. An accepted version keeps the facts that it was accepted
+ * with: they say whether it is trained, so new facts could let an untrained version drive actuators.
+ */
 function followAgent(
   record: AcceptanceRecord,
   { offered = record.facts, served: { active } = {}, needsAcceptance }: ModelSituation,
@@ -199,6 +202,6 @@ function judgeVersions(
   const next = waiting ?? (objection === 'NotAccepted' ? active : undefined)
   if (!rule.digests || !next || next.digest === rule.digests[0]) return verdict
   const review = askAboutVersion(model, next, objection ? undefined : active)
-  // A withdrawn acceptance keeps its ID, so that one ID decides about the version.
+  // If the owner has withdrawn the acceptance, ask again under the same ID, so that a version has one decision.
   return { ...verdict, asked: { id: findId(next.digest) ?? toId(model, record, next.digest), review } }
 }

@@ -18,7 +18,7 @@ export interface CollectionInput {
   readonly profile: SiteProfile | undefined
   readonly policy: Pick<SitePolicy, 'acceptance'>
   readonly orders: Orders | undefined
-  /** Both are absent until their process has reported. */
+  /** The last reports of the agent and of the collector. Each is undefined until that process has reported. */
   readonly served: ServedVersions | undefined
   readonly report: CollectorReport | undefined
   /** Why the collector's process is not running. */
@@ -29,14 +29,14 @@ export interface CollectionState {
   /** Absent without a profile. */
   readonly plan?: CollectorPlan
   readonly rules: AgentRules
-  /** An error or texts, by the reason that the center gets. */
+  /** Each problem's error or messages, keyed by the reason that is reported to the center. */
   readonly problems: ReadonlyMap<string, unknown>
   readonly questions: readonly Question[]
   /** The IDs of the earlier decisions that are in force. */
   readonly acceptances: readonly string[]
   /** For the owner's status and log. */
   readonly notes: readonly string[]
-  /** They change all the time, so they are not logged. */
+  /** The collector's counters, for the owner's status. They change all the time, so they are not logged. */
   readonly counts: readonly string[]
 }
 
@@ -123,7 +123,7 @@ function planProfile(
   }
 }
 
-/** Never rejects. */
+/** Decides whether the model may command actuators. Never rejects: an error becomes a verdict that forbids it. */
 async function judge(
   paths: SitePaths,
   model: string,

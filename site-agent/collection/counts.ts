@@ -1,4 +1,4 @@
-// Turns the collector's report into lines for the owner. They may name addresses and topics, so they stay here. Pure.
+// Turns the collector's report into lines for the owner. They may name addresses, so the center never gets them. Pure.
 import { NOT_ADMITTED } from '#edge-agent/collector/problems.ts'
 import type { CollectorReport, SensorReport } from '#federation/wire/generated/tributary.ts'
 import { countOf } from '#util/text/count.ts'
@@ -50,7 +50,7 @@ export function listCollectorProblems({ sensors, actuators }: CollectorReport): 
           'no device has sent readings recently; check that the devices use the topics or nodes of the profile',
         ]
       : []),
-    // The site knows better why a version is not admitted, and the collector reports it for a while after it is.
+    // Skip NOT_ADMITTED: the site reports the exact reason itself, and the collector's report lags behind.
     ...actuators.flatMap((each) => (each.problemReason === NOT_ADMITTED ? [] : describe('actuator', each))),
   ]
 }

@@ -1,5 +1,5 @@
-// Reads the owner's DeviceProfile, and builds the collector's configuration from it as the operator does for a node.
-// This is the only file of a site that knows the kinds. It is large with their validation, so load it lazily.
+// Reads the owner's DeviceProfile, and builds the collector's configuration from it as the operator does for a node. No
+// other file of the site imports the schemas of the custom resources. They are large, so load this file lazily.
 import { basename, join } from 'node:path'
 import { buildCollectorConfig, findConfigError, listLearnedByModel } from '#collection/collector-config.ts'
 import { findMismatch } from '#collection/model-fit.ts'
@@ -40,7 +40,7 @@ export function parseProfile(bytes: Uint8Array, context: ProfileContext): SitePr
   if (unsupported.length > 0) throw new Error(unsupported.join('; '))
   const { actuators = [] } = spec
   const profile = { name, namespace: actuators.length > 0 ? findNamespace(given, context) : '', spec }
-  // The limit on the size is that of a pod's environment.
+  // The empty text skips the size check, which matters only for a pod's environment variable.
   const invalid = findConfigError(profile, '')
   if (invalid) throw new Error(invalid)
   return {
@@ -126,7 +126,7 @@ function toSensorData(
   }
 }
 
-/** A profile must have a selector, and the center's own copy has a real one. */
+/** Warns that a site ignores the profile's selector. The schema requires one, so an empty one gets no warning. */
 function describeSelection({ nodeSelector, includeSites }: DeviceProfileSpec): string[] {
   return Object.keys(nodeSelector).length > 0 || includeSites !== undefined
     ? [

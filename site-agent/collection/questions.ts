@@ -39,7 +39,7 @@ export function askAboutShape(model: string, before: ModelShape, after: ModelSha
   })
 }
 
-/** @param commanding the version that commands meanwhile */
+/** @param commanding the version that drives the actuators until the owner decides */
 export function askAboutVersion(
   model: string,
   { version, digest, created, metrics, participants }: VersionSummary,

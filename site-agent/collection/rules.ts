@@ -1,28 +1,28 @@
-// Which versions may command the owner's actuators. The site sends these rules to its agent, which enforces them and
-// reports what it serves, and to its collector. Pure.
+// The rules on which model versions may command (drive) the owner's actuators. The site sends them to its collector and
+// to its agent, which enforces them and reports what it serves. Pure.
 import { isDeepStrictEqual } from 'node:util'
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import type { ModelFacts } from '#federation/sites/model-facts.ts'
 
-/** What gives a prediction its meaning. The owner's thresholds and payloads rely on it. */
+/** The model's inputs and outputs. The owner's thresholds and payloads are valid only while these stay the same. */
 export type ModelShape = Pick<ModelFacts, 'takes' | 'columns' | 'window' | 'classes' | 'output'>
 
 export interface CommandRule {
-  /** Absent while no version may command. */
+  /** The shape that a version must have to command. Absent while no version may. */
   readonly shape?: ModelShape | undefined
   /**
-   * Set if the owner must accept each version. The first is the one accepted last, and the only one that the agent may
-   * switch to. A second one commands until that switch.
+   * The accepted versions, if the owner must accept each one. The first was accepted last, and is the only one that the
+   * agent may switch to. The second, if any, commands until that switch.
    */
   readonly digests?: readonly string[] | undefined
-  /** The versions that the center cannot replace. A withdrawn one is among them, so that the owner can accept it again. */
+  /** Versions that the center cannot replace. One stays here if its acceptance is withdrawn, so it can be restored. */
   readonly held?: readonly string[] | undefined
 }
 
-/** Models have their qualified names. */
+/** `commanding` and `stopped` identify models by their qualified names. */
 export interface AgentRules {
   readonly commanding: Readonly<Record<string, CommandRule>>
-  /** The UIDs of the models that the orders assign. The hub alone cannot remove them, as it would at a revocation. */
+  /** UIDs of the models that the center assigns. The agent keeps them even if the hub stops listing them. */
   readonly assigned: readonly string[]
   /** The models that are known to have no version that may command. Their actuators get the fail-safe at once. */
   readonly stopped?: readonly string[]
@@ -36,7 +36,7 @@ export type VersionSummary = Pick<
 }
 
 export interface ActiveVersion extends VersionSummary {
-  /** As the model file declares it. A part that it does not declare is empty. */
+  /** The shape that the model file declares. A part that it does not declare is empty. */
   readonly declared: Pick<ModelShape, 'columns' | 'classes'> & { readonly rows: number }
   readonly isPersonalized: boolean
 }
@@ -48,7 +48,7 @@ export type ServedVersions = Readonly<
   >
 >
 
-/** An agent that has not reported yet may be restarting, which must not stop the machines. */
+/** Whether no version may command. Without `active`, only the rule decides: the agent may just be restarting. */
 export const isStopped = (rule: CommandRule, active: ActiveVersion | undefined): boolean =>
   active ? findObjection(rule, active) !== undefined : !rule.shape || rule.digests?.length === 0
 
@@ -61,7 +61,7 @@ export function findObjection({ shape, digests }: CommandRule, active: ActiveVer
   return digests && active.isPersonalized ? 'Personalized' : undefined
 }
 
-/** The orders and the model file arrive separately, so either can be the first to show a change. */
+/** Whether the model file matches the accepted shape. A changed file can arrive before the center describes it. */
 function fitsShape({ columns, rows, classes }: ActiveVersion['declared'], shape: ModelShape): boolean {
   const fitsInput =
     columns.length === 0 ||
@@ -72,7 +72,7 @@ function fitsShape({ columns, rows, classes }: ActiveVersion['declared'], shape:
   )
 }
 
-/** Whether the accepted version stays in place of `next`, or in place of any other if that is undefined. */
+/** Whether the agent must keep `installed` instead of switching to `next`, or to any version if that is undefined. */
 export function isHeld(
   { digests = [], held = [] }: CommandRule,
   installed: string,

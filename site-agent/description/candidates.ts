@@ -1,5 +1,5 @@
-// Unless the owner names the person, any column whose values repeat may do so. A set of rows is then common only if it
-// has enough different values in each such column. Pure.
+// If the owner has not said which column identifies the person, any column with repeated values is a candidate. A set
+// of rows is then common enough to describe only if it has enough different values in every candidate. Pure.
 import type { Cells, ColumnTable } from '#data-readers/cells/table.ts'
 import { toId } from '#data-readers/windows/group-spelling.ts'
 import { sum, sumBy } from '#util/sum.ts'
@@ -7,35 +7,35 @@ import { sum, sumBy } from '#util/sum.ts'
 /** As in a Statistics task. */
 export const DEFAULT_FLOOR = 10
 /**
- * A test looks at this many cells for each of its rows, and otherwise fails. So its cost does not grow with the width of
- * the table, and it is exact for at least this many candidates.
+ * `areCommon` returns false once it has read this many cells per row, so its cost does not grow with the table's width.
+ * With up to this many candidates, the limit never changes the result.
  */
 const MAX_CELLS_PER_ROW = 32
 const NO_ID = -1
 
 interface Candidate {
   readonly name: string
-  /** Numbers each row's value, from 0. */
+  /** Each row's value as a number from 0, or NO_ID. Equal values have the same number. */
   readonly ids: Int32Array
   readonly needed: number
-  /** More rows than this always have `needed` different values. */
+  /** Any set with more rows than this has `needed` different values, and needs no scan. */
   readonly enoughRows: number
 }
 
 type RowLists = readonly { readonly rows: readonly number[] }[]
 
 export class Candidates {
-  /** The columns that have failed a test, with the number of such tests. */
+  /** For each column, how often it has made `areCommon` return false. */
   readonly objections = new Map<string, number>()
-  /** The number of tests that have failed. */
+  /** How often `areCommon` has returned false. */
   failures = 0
-  /** The strictest come first. */
+  /** Sorted by `enoughRows`, descending, so that `areCommon` can stop early. */
   readonly #all: readonly Candidate[]
-  /** For each id: the last scan that has met it. */
+  /** For each id, the number of the last scan that saw it. This avoids a new Set for each scan. */
   readonly #seen: Float64Array
   #scans = 0
 
-  /** @param hasId whether a cell can name someone. A row without a name may be anyone's, so it counts for nothing. */
+  /** @param hasId whether a cell can be a person's id. Other cells, such as empty ones, count as nobody. */
   constructor({ columns }: ColumnTable, floor: number, hasId: (text: string) => boolean) {
     const all = [...columns].flatMap(([name, cells]) => toCandidate(name, cells, floor, hasId) ?? [])
     this.#all = all.sort((one, other) => other.enoughRows - one.enoughRows)
@@ -94,11 +94,11 @@ function toCandidate(
   const sizes = new Uint32Array(numbers.size)
   for (const id of ids) if (id !== NO_ID) sizes[id] = (sizes[id] as number) + 1
   const named = sum(sizes)
-  // The kept rows of a sorted file may have only its first few people.
+  // Also count the values of rows that were not kept in memory: a sorted file may begin with only a few people.
   const distinct = sizes.length + sumBy(counts.keys(), (text) => Number(!spellings.has(text)))
-  // Empty cells repeat too: an export may name each person only in their first row.
+  // Skip columns with few values or only unique ones. One with empty cells stays: it may name each person only once.
   if (distinct < DEFAULT_FLOOR || sizes.length === ids.length) return undefined
-  // A higher floor must not show more, as it would if it dropped the column of a few people.
+  // Cap the requirement instead of skipping a column with fewer than `floor` values, or a higher floor would show more.
   const needed = Math.min(floor, distinct)
   return { name, ids, needed, enoughRows: ids.length - named + sum(sizes.sort().subarray(1 - needed)) }
 }

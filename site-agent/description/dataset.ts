@@ -34,7 +34,7 @@ export interface Described {
 
 const formatNames = (names: readonly string[]): string => formatList(names.map(quote), 10)
 
-/** @param group the columns whose groups the floor counts, unless the policy names some */
+/** @param group the value of --group: the columns that identify a person. It must agree with the policy. */
 export async function describeDataset(
   name: string,
   policy: DatasetPolicy,
@@ -74,7 +74,7 @@ export async function describeDataset(
   return { description, notes, isCautious: floor.candidates !== undefined }
 }
 
-/** A name in a header is nobody's value, so a column keeps its place even if the candidates withhold all of it. */
+/** Returns only the type of a column whose values `candidates` withholds. The column's name is safe to show. */
 function findType(
   cells: Cells,
   title: string,
@@ -103,7 +103,7 @@ function findFloor(table: ColumnTable, policy: DatasetPolicy, group: readonly st
   return { floor, groupBy, groups }
 }
 
-/** A name only proposes the groups. What may be shown does not depend on it being right. */
+/** Guesses the person's column from its name. A wrong guess reveals nothing, as `Candidates` checks all columns. */
 function findPeople({ columns }: ColumnTable): string[] | undefined {
   const [name] =
     [...columns].find(
@@ -201,7 +201,7 @@ function listNotes(
   return [...(table.notes ?? []), ...notes.filter((note) => note !== false)]
 }
 
-/** @param reduced the columns of which the candidates have withheld something */
+/** Tells the owner what the floor counts. `reduced` lists the columns in which `candidates` withheld values. */
 function noteUnit(
   { candidates }: Floor,
   groupBy: readonly string[] | undefined,

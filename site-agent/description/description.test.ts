@@ -240,7 +240,7 @@ describe('site describe', () => {
           return [...kinds.map((kind) => ids[kind as 'person']), ...own].join()
         })
       })
-      // Without another column that is constant for a person, only the IDs can show who that is.
+      // Every other trial drops the columns a and b, so that only the IDs show which rows belong to one person.
       const keep = kinds.length + (trial % 2 ? 3 : 0)
       const header = [...random.toShuffled(names).slice(0, kinds.length), 'a', 'b', 'c'].join()
       const lines = [header, ...(trial % 3 ? rows : random.toShuffled(rows))]

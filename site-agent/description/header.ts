@@ -1,4 +1,4 @@
-// Keeps a row of data from passing as the columns' names, which a description shows whole.
+// Detects a first line that is data and not a header. A description shows column names, so it would leak that row.
 import { listColumns, readLines, type ReadOptions } from '#data-readers/cells/read-cells.ts'
 import type { Cells, ColumnTable } from '#data-readers/cells/table.ts'
 import { MismatchError } from '#data-readers/table/errors.ts'
@@ -10,7 +10,7 @@ import { TIME } from './summarize.ts'
 
 /** A number, with or without a unit, or a cell that stands for none. */
 const LIKE_CELL = /^[-+<>≤≥]?\s?\d[\d.,/]*\s?[^\d\s_]{0,4}$|^(?:n\/?a|nan|null|[-?.]+)$/i
-/** A row may have a unique value in one or two columns whose values repeat, such as a name and a diagnosis. */
+/** A line is a header if it is unique in this many columns of repeating values. A data row can be in one or two. */
 const MIN_REPEATING = 3
 const NO_HEADER =
   "its first line looks like a row or a title, which must not be passed on. In the policy, list the names in the header as the data set's columns, or name the columns of a file without a header in csv.header"
@@ -29,7 +29,7 @@ export async function checkHeader(path: string, options: ReadOptions): Promise<b
   return true
 }
 
-/** Throws if the names are like cells. A word above numbers is a name. Without numbers, a name must not occur below itself. */
+/** Throws if the header looks like data: a name is like a number or a time, or recurs in a table without numbers. */
 export function checkNames(
   { columns: all, hasUnitLine }: ColumnTable,
   columns: readonly ColumnDescription[],
@@ -39,7 +39,7 @@ export function checkNames(
   if (hasUnitLine ?? isRow) throw new Error(NO_HEADER)
 }
 
-/** Whether the names differ from the cells below them in a way that even a rare person's row would not. */
+/** Whether the first line is certainly a header, and cannot be the row of a person with unusual values. */
 export function areSurelyNames(
   { columns: all, repeatsHeader }: ColumnTable,
   columns: readonly ColumnDescription[],
@@ -48,7 +48,7 @@ export function areSurelyNames(
   if (named.some(([name, cells]) => cells.counts.has(name) || isNumberedLike(name, cells))) return false
   const typed = columns.filter(({ type }) => ['Number', 'Time', 'Identifier'].includes(type))
   const words = typed.filter(({ name }) => !isNoId(name)).length
-  // The reader has dropped the lines that equal the first one, which may be the other rows of its person.
+  // Require more evidence if the reader dropped copies of the first line: they may have been rows of one person.
   if (repeatsHeader) return words > 1
   if (words > 0) return true
   const repeating = named.filter(([, { counts }]) => 2 * counts.size <= sum(counts.values()))
@@ -58,7 +58,7 @@ export function areSurelyNames(
 const isLikeCell = (name: string): boolean =>
   LIKE_CELL.test(name) || parseNumber(name) !== undefined || TIME.test(name)
 
-/** Such as P0 above P1 and P2. */
+/** Whether the name has the same pattern as most of its column's values, such as P0 above P1 and P2. */
 function isNumberedLike(name: string, { counts }: Cells): boolean {
   const toPattern = (text: string): string => text.replaceAll(/\d+/g, '0')
   const pattern = toPattern(name)

@@ -76,7 +76,7 @@ function findCommon(all: readonly Value[], floor: Floor): { common: Value[]; isL
 }
 
 function summarizeTexts(known: readonly Value[], cells: readonly string[], floor: Floor): Summary {
-  // Among words, none may well be a class, as beside mild and severe.
+  // In a text column, a word like "none" may be a category instead of a missing value, as in none, mild, severe.
   const all = cells.some((text) => MAYBE_VALUE.test(text)) ? listValues(cells, floor, true) : known
   const { common, isListable } = findCommon(all, floor)
   return isListable ? { type: 'Category', ...share(common, all, floor) } : { type: 'Text' }

@@ -53,7 +53,7 @@ const USES: Uses = {
   inferableColumns: none,
   labelClasses: none,
   labelLimits: none,
-  // The log is checked as a data set of its own; see label-log.ts.
+  // The table of labels is checked as a data set of its own; see label-log.ts.
   labelsFrom: none,
   maximumBytes: none,
   maximumRows: none,
@@ -66,7 +66,7 @@ const USES: Uses = {
   otherCategory: none,
   padding: none,
   path: none,
-  // The site refuses these two from the center.
+  // The site refuses an assignment that sets `person` or `protectedUnit`.
   person: none,
   protectedUnit: none,
   reread: none,

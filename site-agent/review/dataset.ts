@@ -134,7 +134,7 @@ function limitReading(policy: DatasetPolicy, { dataset, data, trainer, rows }: R
   return {
     ...Object.fromEntries(settings),
     ...((columns ?? convert) && { inferableColumns: inferable }),
-    // A guarantee has the person as its groups, and needs no count.
+    // Under a Rows guarantee, `person` is not needed: the guarantee groups by it, and replaces the minimum counts.
     ...(person && !rows && { person, ...('labels' in data && { groupBy: data['groupBy'] ?? person }) }),
     // With a sampling rate, the noise protects even one chosen row, and this failure would reveal it.
     ...('where' in data && { minFilteredRows: rows?.samplingRate ? undefined : policy.require.minCount }),

@@ -38,7 +38,7 @@ export function getDecisionId(
   ).slice(0, 32)
 }
 
-/** Without settings for the readers or a sensor, the ID must stay that of release 0.4.0. */
+/** Lists where and how the data is read. Unused settings add no entry, so decision IDs of 0.4.0 stay valid. */
 function listPlace(dataset: DatasetPolicy): unknown[] {
   const { path, files, labels, sensor } = dataset
   return [path, files, labels, ...Object.entries(getReaderSettings(dataset)), ...(sensor ? [{ sensor }] : [])]

@@ -34,7 +34,7 @@ export function describeCampaign(facts: ReviewFacts): string[] {
   })
 }
 
-/** What the owner cannot tell from the data set's path. */
+/** Tells the owner if the labels come from another data set, or if the data is live. */
 export function describeSources({ dataset, files, log }: ReviewFacts): Lines {
   return [
     log &&
@@ -134,7 +134,7 @@ function describeSplit({ plan, retrains, rows, isEvaluator }: Proposal, first: o
 export const MASKED_TREES =
   'Masks do not hide that a rare class or value is from your site, because the survey is not masked. The bins of round 1 are about as fine as the values, so the center can read such a row.'
 
-/** A floor is easily taken for more than it is. */
+/** Tells the owner what the minimum count does not protect, because it is easy to overestimate. */
 export function describeMinimum({ dataset, proposal }: ReviewFacts): Lines {
   if (proposal.rows) return []
   const own = getOwnMinCount(dataset, proposal)

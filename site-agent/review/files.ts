@@ -21,7 +21,7 @@ export async function locateFiles({
   files,
   sensor,
 }: Pick<DatasetPolicy, 'path' | 'files' | 'sensor'>): Promise<LocalFiles> {
-  // The database appears with the first reading, and the reader waits for that.
+  // Do not check that the database exists: the first reading creates it, and the reader waits for that.
   if (sensor) return { dir: dirname(path), path, files: undefined }
   const { root, pattern } = splitPath({ path })
   if (WILDCARD.test(pattern)) return intersect(await realpath(root), pattern, files)

@@ -13,7 +13,7 @@ export interface LabelLog {
   readonly policy: DatasetPolicy
 }
 
-/** Unknown keys stay, so that the reader's schema rejects them. */
+/** Keeps unknown keys, so that the reader's schema can reject them later. */
 const Request = z.looseObject({
   dataset: z.string().max(253).optional(),
   table: z.record(z.string(), z.unknown()).optional(),

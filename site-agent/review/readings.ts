@@ -1,5 +1,5 @@
-// Decides how the center may read a sensor's readings. The owner's profile fixes their layout, and the column with the
-// names of the devices only keeps their windows apart. Pure.
+// Decides how the center may read a sensor's readings. The owner's profile fixes their layout. The column of device
+// names may only be used to group rows, so that no window mixes devices. Pure.
 import { isDeepStrictEqual } from 'node:util'
 import type { DatasetConfiguration } from '#data-readers/configuration.ts'
 import { toLooseName } from '#data-readers/table/match-columns.ts'
@@ -11,7 +11,7 @@ import { listColumnUses } from './columns.ts'
 
 type Data = Terms['data']
 
-/** No DeviceProfile can set these for a sensor. Some could choose rows by device, or read another table. */
+/** Settings for files, which are refused for a sensor. Some could select one device's rows, or read another table. */
 const FILE_SETTINGS = [
   'csv',
   'sheet',
@@ -58,13 +58,13 @@ function findOtherLayout({ layout, calendar }: SensorData, data: Data): string |
     FILE_SETTINGS.find((each) => each in data) ??
     Object.entries(fixed).find(([name, own]) => digestValue(data[name] ?? own) !== digestValue(own))?.[0]
   if (field) return `the assignment must not choose its ${field}`
-  // A window of other steps covers another time, so the sites' samples would not be alike.
+  // With another stepSeconds, a window would cover a different duration here than at the other sites.
   if (data['stepSeconds'] !== stepSeconds)
     return `the sensor in the center's DeviceProfile must have ${stepSeconds ? `stepSeconds ${stepSeconds}` : 'no stepSeconds'}, as the site's has`
   return 'calendar' in data && !calendar ? "its owner must add the calendar to the site's profile" : undefined
 }
 
-/** Returns the settings whose columns the policy must list. */
+/** Removes `time` and `groupBy`, whose columns the policy need not list. Refuses other uses of the device names. */
 export function omitLayout(dataset: string, settings: DatasetConfiguration): DatasetConfiguration {
   const chosen = { ...settings, time: undefined, groupBy: undefined }
   const isDevice = (name: string): boolean =>

@@ -19,7 +19,7 @@ import { type Proposal, growsTrees } from './proposal.ts'
 /** The noise is calibrated numerically, so an epsilon may exceed its target in the last digits. */
 export const EPSILON_TOLERANCE = 1e-9
 
-/** Above this, the noise hides little: at 100, one noised accuracy shows one row's label. */
+/** Above this epsilon, the noise hides little. At 100, a single noisy accuracy can reveal one row's label. */
 export const MAX_PROTECTIVE_EPSILON = 10
 
 export const isWeak = (epsilon = 0): boolean => epsilon > MAX_PROTECTIVE_EPSILON + EPSILON_TOLERANCE
@@ -98,7 +98,7 @@ function findMissingUnit(policy: DatasetPolicy, { rows }: Proposal): string | un
   } = policy
   const unit = getProtectedColumns(policy)
   if (unit) {
-    // Naming the person asks for no guarantee, but a limit on epsilon is about that person.
+    // `person` alone does not require a Rows guarantee. Together with a limit on epsilon or a budget, it does.
     const needsRows = guarantee !== 'Any' && (groupBy ?? budget ?? maxEpsilon ?? guarantee) !== undefined
     if (rows ? areSameColumns(rows.groupBy, unit) : !needsRows) return undefined
     return `privacy.guarantee of type Rows, with rows.groupBy ${JSON.stringify(unit)}${needsRows || guarantee ? '' : ', or no such guarantee'}`
@@ -117,7 +117,7 @@ function findMissingGuarantee(
   return `an epsilon of at most ${maxEpsilon}, but the campaign's noise gives ${roundEpsilon(epsilon)}`
 }
 
-/** Rows replaces the minimum count, because a failure on an exact count would leak. So it must protect by itself. */
+/** A Rows guarantee turns off `minCount`, whose refusals would leak a count. Checks that it is strong enough. */
 function findMissingLimit(
   { require: { minCount, maxEpsilon }, budget }: DatasetPolicy,
   { rows, epsilon = 0, data }: Proposal,
@@ -131,7 +131,7 @@ function findMissingLimit(
     : undefined
 }
 
-/** For the owner: what a policy leaves open, although it seems to guard against it. */
+/** Returns warnings for the owner about settings that protect less than they seem to. */
 export function listGaps(policy: DatasetPolicy, approval: SitePolicy['approval']): string[] {
   const {
     require: { guarantee, groupBy, maxEpsilon, minCount },

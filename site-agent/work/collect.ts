@@ -1,4 +1,4 @@
-// Runs the collector of a node for the owner's profile. It has no way to the hub: its reports go to the parent.
+// Runs a node's collector with the owner's profile. It reports to the parent process, and never connects to the hub.
 import { mkdir } from 'node:fs/promises'
 import { type Context, softwareVersion } from '#edge-agent/actions/context.ts'
 import { parseCollectorConfig } from '#edge-agent/collector/configuration.ts'
@@ -24,7 +24,7 @@ export async function collectAtSite(
       configuration: parseCollectorConfig(plan.configuration),
       isStopped: (model) => current?.stopped?.includes(model) === true,
       learned: new Map(plan.learned),
-      // Client IDs derive from it, and must outlast an edit of the profile for the broker to keep the session.
+      // MQTT client IDs derive from this. It stays the same when the profile is edited, so brokers keep the sessions.
       profile: getPublicKey('Ed25519', identity.secret),
       node: identity.name,
       agent: `unix:${AGENT_SOCKET}`,

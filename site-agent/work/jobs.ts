@@ -41,7 +41,7 @@ export interface CollectingJob {
   readonly secretsFolder: string | undefined
 }
 
-/** The other jobs talk to the hub. */
+/** Only a CollectingJob runs without a connection to the hub. */
 export type SiteJob = CollectingJob | HubJob
 
 export type HubJob = { readonly wording: SiteWording } & (
@@ -63,7 +63,7 @@ export interface SiteWork extends SiteConnection {
   readonly exitFile: string
   /** Stands for a pod's UID, so that work that has crashed is tried again after a restart of the site. */
   readonly run: string
-  /** For the agent and the collector. Later messages replace them, so that neither has to restart. */
+  /** The initial rules of the agent or the collector. Later messages replace them without a restart. */
   readonly rules?: AgentRules | undefined
 }
 

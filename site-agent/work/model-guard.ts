@@ -57,7 +57,7 @@ export class ModelGuard implements VersionGuard {
     return this.#rules.assigned.includes(installed.uid ?? '') || this.holds(installed)
   }
 
-  /** The catalog also lets a model named `plant.risk` answer for `risk` in `plant`. */
+  /** Whether the model may command. It must be requested by its qualified name, as a short name can match another. */
   admits(path: string, serving: ActiveModel): boolean {
     const rule = path === qualifiedName(serving.manifest) && this.#findRule(serving.manifest)
     return rule ? findObjection(rule, describeActive(serving)) === undefined : false
@@ -78,7 +78,7 @@ export class ModelGuard implements VersionGuard {
     )
   }
 
-  /** A qualified name has a dot, so it is no key of Object.prototype. */
+  /** A plain object is safe for this lookup: a qualified name has a dot, so it cannot be a key such as `toString`. */
   #findRule(model: ModelName): CommandRule | undefined {
     return this.#rules.commanding[qualifiedName(model)]
   }

@@ -1,7 +1,7 @@
 // How a site's child processes reach their parent and each other.
 import type { AgentRules } from '../collection/rules.ts'
 
-/** Relative to the state directory, which may be too deep for the 107 bytes of a socket's path. */
+/** Relative to the state directory, because an absolute path could exceed the 107-byte limit of a socket's path. */
 export const AGENT_SOCKET = 'agent.sock'
 
 /** The parent keeps the last message of each child. */
@@ -14,7 +14,7 @@ export function tellParentEvery(intervalMs: number, getMessage: () => object): v
   setInterval(() => tellParent(getMessage()), intervalMs).unref()
 }
 
-/** Keeps the parent's newest rules until the job follows them. */
+/** Buffers the parent's newest rules until the job subscribes with `follow`. */
 export class RulesInbox {
   #newest: AgentRules | undefined
   #listener: ((rules: AgentRules) => void) | undefined

@@ -41,7 +41,7 @@ export class SiteProcesses {
   /** The last message of each child. */
   readonly #messages = new Map<string, unknown>()
   #rules: AgentRules | undefined
-  /** The processes that follow the rules, by kind. */
+  /** The processes that are sent each change of the rules (the agent and the collector), by kind. */
   readonly #followers = new Map<SiteJob['kind'], ChildProcess>()
   readonly #run = randomUUID()
 
@@ -55,12 +55,12 @@ export class SiteProcesses {
     return run?.state === 'running' ? undefined : run?.ended
   }
 
-  /** What the job's process has last told its parent. An agent's or collector's state ends with its process. */
+  /** The last message from the job's process. Except for a training job, it is cleared when the process exits. */
   getMessage(name: string): unknown {
     return this.#messages.get(name)
   }
 
-  /** Call before the jobs of the agent and the collector are first given. */
+  /** Sends changed rules to the agent and the collector. Call it before the `sync` that first starts them. */
   setRules(rules: AgentRules | undefined): void {
     if (digestValue(rules) !== digestValue(this.#rules))
       for (const child of this.#followers.values()) child.send(rules ?? NO_RULES, () => undefined)

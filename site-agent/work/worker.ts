@@ -1,5 +1,5 @@
-// A site's child process. It runs the code of a training pod, an agent or a probe behind the site's endpoint, or that of
-// a collector.
+// A site's child process. It runs a collector, or else the code of a training pod, an agent or a probe, which reach the
+// hub through the site's endpoint.
 import { type Context, type Dependencies, softwareVersion } from '#edge-agent/actions/context.ts'
 import { returnUnusedMemory } from '#edge-agent/footprint.ts'
 import type { VersionGuard } from '#edge-agent/model-server/install/version-guard.ts'
@@ -17,7 +17,7 @@ import { AGENT_SOCKET, RulesInbox, tellParentEvery } from './parent.ts'
 const VERSIONS_MS = 1_000
 
 export async function runSiteWorker(dependencies: Dependencies): Promise<never> {
-  // One listener stays, so that no change of the rules is lost while the job's code loads.
+  // One listener receives both the job and later rules, so that no rules are lost while the job's code loads.
   const { promise, resolve } = Promise.withResolvers<SiteWork>()
   const inbox = new RulesInbox()
   process.on('message', (message: SiteWork | AgentRules) =>
