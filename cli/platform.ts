@@ -1,5 +1,5 @@
-// The npm package has ONNX Runtime only for Linux. Other systems are not refused outright, because many commands do
-// without it, and an installation from git may have it.
+// Explains a missing ONNX Runtime, which the npm package includes only for Linux. Other systems are not refused
+// outright, because many commands do not need it, and an installation from git may have it.
 import { registerHooks } from 'node:module'
 
 class PlatformError extends Error {
@@ -21,7 +21,7 @@ export function explainMissingRuntime(): void {
       }
     },
   })
-  // A module's failure can bypass a command's own handling of errors.
+  // A failed import can surface as an uncaught exception, past the command's own error handling.
   process.on('uncaughtExceptionMonitor', (error) => {
     if (!(error instanceof PlatformError)) return
     process.stderr.write(`tributary: ${error.message}\n`)
@@ -29,7 +29,7 @@ export function explainMissingRuntime(): void {
   })
 }
 
-/** For commands that would otherwise fail only after they have asked or created something, or keep retrying. */
+/** Fails at once if ONNX Runtime is missing. Call it before a command prompts, creates files or starts retrying. */
 export async function requireRuntime(): Promise<void> {
   if (process.platform !== 'linux') await import('#training/onnx/onnx-runtime.ts')
 }

@@ -1,5 +1,5 @@
-// Finds out whether the hub can run where the chart puts it, and replaces a claim that ties it to another node
-// or has another storage class than the chart names.
+// Finds out whether the hub can run where the chart puts it. Replaces the hub's PersistentVolumeClaim if that ties the
+// hub to another node, or if its storage class differs from the chart's.
 import { findPinnedVolume } from '#insights/diagnosis/hub-volume.ts'
 import { type Node, nodes, type Pod, pods } from '#operator/kube/resources.ts'
 import { toNodeView } from '#operator/runtime/views.ts'

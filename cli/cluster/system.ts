@@ -57,7 +57,7 @@ export async function readSystem(client: KubeClient): Promise<SystemState> {
 export const hasNode = (client: KubeClient, selector: string): Promise<boolean | undefined> =>
   hasAny(client.list(nodes, { labelSelector: selector, limit: 1 }))
 
-/** A filtered page may be empty although later ones are not. */
+/** A filtered list can return an empty page before its matches, so a continue token counts as a match. */
 const hasAny = (listing: Promise<ListPage<unknown>>): Promise<boolean | undefined> =>
   orUndefined(listing.then(({ items, continueToken }) => items.length > 0 || continueToken !== undefined))
 

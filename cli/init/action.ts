@@ -26,7 +26,7 @@ export async function runInit(
 
 async function initFromData(folder: string, flags: InitFlags, now: Dependencies['now']): Promise<string[]> {
   const [{ init }, { askOnTerminal }] = await Promise.all([import('./init.ts'), import('./question.ts')])
-  // While it asks, the terminal sends Ctrl-C as a key, which must not keep the guess.
+  // During a prompt, Ctrl-C arrives as a key press and would accept the default answer. Make it end the program.
   const interrupt = (): void => void process.kill(process.pid, 'SIGINT')
   const ask =
     process.stdin.isTTY && process.stderr.isTTY

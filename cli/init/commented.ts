@@ -2,6 +2,6 @@
 
 export interface Commented<Fields> {
   readonly fields: Fields
-  /** By the path of the field, such as `training.loss` or `inputs.0.columns.2`. */
+  /** The comment for each field, keyed by its path, such as `training.loss` or `inputs.0.columns.2`. */
   readonly comments: Readonly<Record<string, string>>
 }

@@ -1,5 +1,5 @@
-// Everything that `init` decides is one of these values. The manifests, their comments and the terminal's lines are
-// rendered from the list of decisions, in which a later setting or role replaces an earlier one of its subject.
+// Defines the decisions of `init`: settings, column roles and remarks. The manifests and the terminal output are
+// rendered from a list of them. A later setting or role replaces an earlier one with the same `subject`.
 import type * as z from 'zod'
 import type { Dataset } from '#crds/device-profile/dataset.ts'
 import type { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
@@ -18,7 +18,7 @@ export interface Parts {
   readonly events?: DatasetFields & { readonly name: string }
   /** Set if the data set is collected live. */
   readonly sensor?: SensorFields
-  /** Fields of the DeviceProfile that are written as a comment. */
+  /** Fields of the DeviceProfile that are written commented out, as an example. */
   readonly example?: { readonly actuators: readonly unknown[] }
   readonly model: ModelFields
   /** The renderer adds the references and the quorum. */
@@ -45,7 +45,7 @@ export type FieldPath = Path<Parts>
 export interface Setting {
   readonly kind: 'setting'
   readonly subject: FieldPath
-  /** Undefined removes the field. Without this property, the field keeps its value. */
+  /** The field's new value. An explicit undefined removes the field. If `choice` is absent, the value stays. */
   readonly choice?: unknown
   /** Becomes the field's comment, in full sentences. */
   readonly evidence?: string | undefined
@@ -67,7 +67,7 @@ export interface Remark {
   readonly choice?: string | undefined
   /** The flag that changes the choice, or what else the user can do. */
   readonly flag?: string | undefined
-  /** On a terminal, the user is asked instead. */
+  /** If `init` runs on a terminal, it asks this question instead of printing the remark. */
   readonly question?: OpenQuestion | undefined
 }
 
@@ -76,7 +76,7 @@ export interface Role {
   /** The column's name. */
   readonly subject: string
   readonly choice: 'number' | 'category' | 'time' | 'subject' | 'label' | 'left out'
-  /** A few words. */
+  /** The reason for the role, in a few words. */
   readonly evidence: string
   readonly flag?: string | undefined
 }

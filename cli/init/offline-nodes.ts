@@ -2,7 +2,7 @@
 import type { Commented } from './commented.ts'
 import type { CampaignFields } from './decisions.ts'
 
-/** A restarted pod or a brief outage takes less than this, so neither costs the node its round. */
+/** How long a round waits for an offline node. It is long enough for a pod's restart or a brief outage. */
 const OFFLINE_SECONDS = 60
 const COMMENT =
   'With its quorum, a round stops waiting for a node that has been offline this long. Remove this if nodes train offline.'

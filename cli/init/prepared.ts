@@ -1,4 +1,4 @@
-// What each kind of source returns.
+// The result of reading a data source (files, a sensor or sites) for `init`.
 import type { Tables } from './columns/source.ts'
 import type { Target } from './columns/target.ts'
 import type { Proposal, Step } from './proposal.ts'
@@ -17,10 +17,10 @@ export interface Prepared {
 
 export type Prepare = (name: string, request: Request, model: Uint8Array | undefined) => Promise<Prepared>
 
-/** Labels the rows of tables from elsewhere, as the log of `--events` does. */
+/** Supplies the labels for a table from another source, such as the log of `--events`. */
 export interface Labeler {
-  /** Returns the request for these tables, what is learned, and the step that adds the labels' own data set. */
+  /** Returns the adjusted request, the target to predict, and a step that adds the data set with the labels. */
   readonly plan: (data: Tables, request: Request) => { request: Request; target: Target; step: Step }
-  /** Returns the files that each of these directories needs. */
+  /** Returns a link to the file with the labels for each of these data directories. */
   readonly link: (dirs: readonly string[]) => Entry[]
 }

@@ -26,7 +26,7 @@ export interface Proposal {
   readonly decisions: readonly Decision[]
 }
 
-/** A proposal with the fields and comments that its decisions add up to. */
+/** A proposal with the manifest fields and comments that result from applying its decisions in order. */
 export interface Draft extends Proposal, Parts {
   readonly comments: ReadonlyMap<FieldPath, string>
 }
@@ -45,7 +45,7 @@ export function toDraft(proposal: Proposal): Draft {
   const comments = new Map<FieldPath, string>()
   for (const setting of proposal.decisions.filter((decision) => decision.kind === 'setting')) {
     const { subject, evidence } = setting
-    // The comments inside a replaced value no longer explain it.
+    // When a setting replaces a value, drop the comments on that value's nested fields, which are now stale.
     const isReplaced = 'choice' in setting && assign(parts, setting)
     const inside = isReplaced ? [...comments.keys()].filter((path) => path.startsWith(`${subject}.`)) : []
     for (const path of inside) comments.delete(path)
@@ -55,7 +55,7 @@ export function toDraft(proposal: Proposal): Draft {
   return { ...proposal, ...parts, comments }
 }
 
-/** Returns whether it has replaced a value. */
+/** Sets or removes the field at the setting's path. Returns whether the field existed before. */
 function assign(parts: object, { subject, choice }: Setting): boolean {
   const path = subject.split('.')
   const key = path.pop() ?? ''

@@ -19,8 +19,8 @@ export class Question extends Error {
 }
 
 /**
- * Repeats `work` with one more flag for each question that it throws, or that its proposal has answered with a guess.
- * An empty answer keeps the guess, whose question is then in `kept`.
+ * Runs `work`, asks the user each question that it throws or that its proposal has guessed at, and runs it again with
+ * the answer as a flag. An empty answer accepts the guess, and `kept` records it so that it is not asked again.
  */
 export async function withAnswers<Result extends { readonly proposal: Proposal }>(
   flags: InitFlags,
@@ -73,7 +73,7 @@ function toFlag(flag: Question['flag'], answer: string): Partial<InitFlags> {
   return task ? { task } : {}
 }
 
-/** The end of the input is an empty answer, and so is Ctrl-C unless `onInterrupt` ends the program. */
+/** Returns '' at the end of the input, and also on Ctrl-C unless `onInterrupt` ends the program. */
 export async function askOnTerminal(question: string, onInterrupt?: () => void): Promise<string> {
   using terminal = createInterface({ input: process.stdin, output: process.stderr })
   if (onInterrupt) terminal.on('SIGINT', onInterrupt)

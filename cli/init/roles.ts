@@ -14,7 +14,7 @@ function listRoles(decisions: readonly Decision[]): Role[] {
   return [...new Map(roles.map((role) => [role.subject, role])).values()]
 }
 
-/** Returns the names and the reason, for each reason. */
+/** Returns one line for each reason to leave columns out, with the names of those columns. */
 export function describeLeftOut(decisions: readonly Decision[]): string[] {
   const all = listRoles(decisions).filter(({ choice }) => choice === 'left out')
   return [...Map.groupBy(all, ({ evidence }) => evidence)].map(

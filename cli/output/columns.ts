@@ -30,8 +30,8 @@ export function getCells(object: KubeObject, now: number): Cell[] {
 }
 
 /**
- * For output whose lines scripts rely on: the metric's name and coverage get a line instead of columns. Such output
- * describes problems in full, so it leaves out ATTENTION.
+ * Moves the metric's name and coverage from the cells into a legend line, so that scripts that parse the columns keep
+ * working. It also drops the ATTENTION column, because the callers describe problems in full.
  */
 export function splitMetricName(all: readonly Cell[]): { cells: Cell[]; legend: string | undefined } {
   const name = all.find(({ column }) => column === METRIC_NAME_COLUMN)?.text

@@ -23,7 +23,7 @@ const SHORT_KINDS = { FederatedRound: 'fr', EdgeModel: 'em', DeviceProfile: 'dev
 /** Text for a pipe does not wrap, so that grep finds whole sentences. */
 export const getOutputWidth = (): number => (process.stdout.isTTY && process.stdout.columns) || Infinity
 
-/** The form that kubectl accepts, and `why` too. */
+/** Formats an object as kubectl and `tributary why` accept it, such as `fr/pumps -n plant`. */
 export function formatSubject({ kind, namespace, name }: Subject, view: View): string {
   if (kind === 'Hub' || kind === 'Operator') return kind.toLowerCase()
   return `${SHORT_KINDS[kind]}/${name}${namespace === view.namespace ? '' : ` -n ${namespace}`}`

@@ -10,7 +10,7 @@ import type { TracedRows } from './traced-source.ts'
 
 const MAX_LISTED = 10
 
-/** Call it after the predictions, when `reasons` is complete. `order` has the rows in the order of their series. */
+/** Call this after predicting, when `reasons` lists all rows without a prediction. `order` sorts the rows by series. */
 export function describeGaps(
   { rows, features, featureColumns, arrays, numbers, trace }: TracedRows,
   order: Uint32Array | undefined,
@@ -33,7 +33,7 @@ export function describeGaps(
 }
 
 class GapCounts {
-  /** By column: the position of the latest row with such a gap. */
+  /** For each column, the position of the latest row that has this kind of gap (missing or unknown value). */
   readonly latest = new Map<string, number>()
   readonly #what: string
   readonly #columns = new Map<string, number>()

@@ -112,7 +112,7 @@ export class TracedSource extends DataSource {
   }
 }
 
-/** Applying the data set's `columns` later makes these cells NaN, like the empty ones. */
+/** Records the cells with an unknown category now, because they later become NaN and look like empty cells. */
 function traceUnknown(
   { rows, features, featureColumns }: Rows,
   { featureCategories = {} }: SourceSettings,

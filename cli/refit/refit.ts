@@ -36,7 +36,8 @@ export async function printRefit(text: string, flags: ReaderFlags): Promise<void
     printNote(
       `a network continues from the model's current version, and ${newest} is newer than the result of ${original}, ${status.modelVersion ?? ''}`,
     )
-  // A site's approval covers the purpose. Labels are left out, because a tool that claims objects by label might prune the refit.
+  // Copy the purpose, because a site's approval depends on it. Do not copy labels, because a GitOps tool that tracks
+  // its objects by label might prune the refit.
   const purpose = metadata.annotations?.[PURPOSE_ANNOTATION]
   const manifest = {
     apiVersion: API_VERSION,

@@ -59,7 +59,7 @@ function describeVersions(model: EdgeModelResource): RolloutReport {
   return { text, outcome: isDone ? 'succeeded' : 'running' }
 }
 
-/** Between two rollouts, and just after a push, the fleet is up to date with a version that is not the newest. */
+/** Whether a newer version is still to be rolled out, as just after a push, although all nodes look up to date. */
 function hasNext({ rollout, versions }: EdgeModelStatus): boolean {
   if (!rollout) return false
   const { stableVersion = 0, refusedVersions = [], waitingVersions } = rollout

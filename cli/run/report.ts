@@ -74,7 +74,7 @@ async function endCompleted(
   return allServeLatest
 }
 
-/** An EdgeModel's status prefers the accuracy, which a constant may reach. A run shows the verdict's metric instead. */
+/** Lists the models with the verdict's metric instead of accuracy, at which even a constant prediction can do well. */
 function listModels({ caches }: LocalCampaign): EdgeModelResource[] {
   return caches.models.list().map((model) => {
     const [campaign] = caches.campaigns.list(

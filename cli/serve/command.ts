@@ -43,7 +43,7 @@ export function createServeCommand(dependencies: Dependencies): Command {
       'directory with any of username, password, ca.crt, tls.crt and tls.key for the broker',
     )
     .action(async (source: string, flags: ServeFlags) => {
-      // A safetensors version needs no runtime. For other sources, the log gives this error when a version needs one.
+      // Only an .onnx file surely needs ONNX Runtime. Other sources may hold safetensors, so they fail later if at all.
       if (source.endsWith('.onnx')) await requireRuntime()
       const { serveAndExit } = await import('./process.ts')
       await serveAndExit(source, flags, dependencies)

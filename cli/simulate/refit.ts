@@ -14,7 +14,7 @@ import { countOf } from '#util/text/count.ts'
 import { formatScores } from '../output/scores.ts'
 import { formatProblems } from './summary.ts'
 
-/** Throws InvalidFolderError, before any time is spent. */
+/** Throws InvalidFolderError if a campaign cannot have a refit, so that `--refit` fails before the simulation runs. */
 export function validateRefits({ campaign }: SimulationInput): void {
   const training = campaign.rounds.filter(({ spec }) => publishesModel(spec))
   const errors = (training.length > 0 ? training : campaign.rounds).flatMap((round) => {

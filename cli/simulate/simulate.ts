@@ -181,7 +181,7 @@ async function reportResults(
     print('\nOnly the verdicts cover all seeds. The other results and the files are those of the first.')
   for (const line of [...formatSummary(runs), ...formatPrivacy(runs, comparisons)]) print(line)
   for (const [name, verdict] of verdicts) {
-    // The advice to refit has been followed.
+    // With --refit, drop `heldOut`, so that the verdict does not advise a refit.
     const shown = flags.refit ? { ...verdict, heldOut: undefined } : verdict
     print(formatVerdictSection(shown, name, getOutputWidth()))
   }
@@ -225,7 +225,7 @@ async function writeFiles(runs: readonly RunResult[], { csv, plot, out }: Simula
   print(`\nSaved to ${out}: ${[...files.keys()].join(', ')}`)
 }
 
-/** NAME.test.json always scores NAME.onnx, which is the refit if there is one. */
+/** Returns the files to save. NAME.onnx is the refit's model if there is one, and NAME.test.json always scores it. */
 function listFiles(run: RunResult): Map<string, string | Uint8Array> {
   const { name, round, refit } = run
   const final = refit?.final?.model ? refit.final : run.final

@@ -45,7 +45,7 @@ const listProblems = (run: RunResult): string[] => [
   ...groupWarnings(listDeviceProblems(run)),
 ]
 
-/** For a campaign whose results are not shown. */
+/** Formats only the warnings of a run, for a refit, which gets no full summary. */
 export const formatProblems = (run: RunResult): string[] =>
   listProblems(run).map((text) => `  warning: ${text}`)
 

@@ -22,7 +22,7 @@ type ObservedDaemonSet = DaemonSet & {
 
 export interface InstallationFacts {
   lastBackup: LastBackup
-  /** Set if the agents' DaemonSet selects no node. That is no finding, because a cluster with only sites needs no agent. */
+  /** Set if the agents' DaemonSet selects no node. That is not a problem if the cluster has only sites. */
   agentsWithoutNodes?: 'NoEdgeNode' | 'NoMatchingNode' | undefined
   /** Namespaces with a campaign or profile that lack SHARED_NODES_LABEL. Null if the namespaces cannot be read. */
   namespacesWithoutSharedNodesLabel: string[] | null

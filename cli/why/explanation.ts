@@ -16,7 +16,7 @@ export interface ExplainedObject extends Subject {
   uid?: string | undefined
   /** One line on its state. */
   state: string
-  /** The text of the column in `kubectl get`. */
+  /** The text of the ATTENTION column in `kubectl get`. */
   attention?: string
 }
 
@@ -80,7 +80,7 @@ export function listObjects({ campaigns, models, profiles, budgets }: Fleet): Ex
   ]
 }
 
-/** A budget often has the name of a campaign, so it is explained only as pb/NAME. */
+/** Budgets are separate from `listObjects` and need the prefix pb/, because they often share a campaign's name. */
 export function listBudgets({ budgets = [] }: Fleet): ExplainedObject[] {
   return budgets.map(({ metadata: { namespace = '', name, uid }, spec, status }) => {
     const state = status?.epsilon ? `epsilon ${status.epsilon} of ${spec.epsilon} charged` : 'Pending'

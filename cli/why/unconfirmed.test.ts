@@ -1,4 +1,4 @@
-// What `status` and `why` show after the hub has lost a campaign that a budget charges in full.
+// Tests `status` and `why` when a budget charges all reserved rounds, because the hub lost the campaign's state.
 import { expect, it } from 'vitest'
 import { type Entry, PrivacyBudgetSpec } from '#crds/privacy-budget/privacy-budget.ts'
 import { describeUnconfirmed } from '#crds/privacy-budget/unconfirmed.ts'

@@ -85,7 +85,7 @@ async function explainOnCluster(
   using reader = new ClusterReader(flags)
   const { namespace } = reader
   const objects = await readFleet(reader, namespace, now)
-  // Only a question about a budget fails if the user may not list them.
+  // Lacking permission to list budgets is an error only if the user asked about a budget.
   const budgets =
     target.kind === 'PrivacyBudget'
       ? await reader.list(privacyBudgets, { namespace })

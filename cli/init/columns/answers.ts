@@ -18,7 +18,7 @@ const FLAGS = ['category', 'number'] as const
 
 export const isAnswered = ({ answer }: Profile): boolean => answer !== undefined
 
-/** Throws if a column cannot be what a flag says. */
+/** Applies --category and --number. Throws if a column does not fit its flag, such as text under --number. */
 export function applyAnswers(columns: readonly Profile[], flags: TargetFlags): Profile[] {
   const { label, group, ignore = [], given } = flags
   const groups = [
@@ -57,7 +57,7 @@ function findProblem(column: Profile, answer: (typeof FLAGS)[number]): string | 
     : `has arrays, long texts or more than the ${MAX_CLASSES} values that a manifest can list`
 }
 
-/** Throws if the model does not take a column as the user has said. */
+/** Throws if a column that --category or --number names has not become an input of the model. */
 export function checkAnswersUsed(columns: readonly Profile[], inputs: readonly Input[], order: Order): void {
   const used = new Set(inputs.flatMap((input) => listNames(input.columns)))
   const unused = columns.find((column) => isAnswered(column) && !used.has(column.name))

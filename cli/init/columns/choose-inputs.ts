@@ -16,7 +16,7 @@ export interface InputRequest {
   readonly target: Target
   readonly flags: TargetFlags
   readonly source: Pick<ProfiledSource, 'order' | 'isExcerpt'>
-  /** A column that is no input may still name the subjects. */
+  /** The columns of `--ignore`. They are no inputs, but may still identify subjects, such as patients. */
   readonly ignored: readonly Profile[]
   /** The inputs and outputs of the user's model. */
   readonly model: ModelPorts | undefined
@@ -34,7 +34,7 @@ export interface ColumnChoice extends InputChoice {
   readonly ignored: readonly Profile[]
 }
 
-/** The place of the choice in which the names of the groups are an input too. */
+/** The index, in the result of `listChoices`, of the set that also has the groupBy columns as inputs. */
 const WITH_GROUPS = 3
 
 export function chooseInputs(columns: readonly Profile[], request: InputRequest): InputChoice {
@@ -50,7 +50,7 @@ export function chooseInputs(columns: readonly Profile[], request: InputRequest)
   return (wantsWindow && isNumeric ? tryWindow(columns, request) : undefined) ?? plain
 }
 
-/** The readings before a failure show its approach far better than the last one does. */
+/** Returns inputs with a window if the series are long enough. Several rows predict a failure better than one. */
 function tryWindow(columns: readonly Profile[], request: InputRequest): InputChoice | undefined {
   const windowed = attempt(columns, request, true)
   const rows = windowed.inputs[0]?.window?.rows ?? 1
@@ -59,7 +59,7 @@ function tryWindow(columns: readonly Profile[], request: InputRequest): InputCho
     : undefined
 }
 
-/** @param needsWindow if false, the model's shape alone decides whether a series gets a window */
+/** Chooses inputs for a series or a plain table. Unless `needsWindow`, only the model's shape can ask for a window. */
 function attempt(
   columns: readonly Profile[],
   request: InputRequest,
@@ -70,7 +70,8 @@ function attempt(
   const order = source.order ?? orderRows(columns, request, isSeries, needsWindow)
   const plain = columns.map((column) => withRole(column, order))
   const refined = refineColumns(plain, order, target.label)
-  // A model file may have been built for the columns as they are stored, and a counter may be all that there is.
+  // Also try the unrefined columns: the user's model may expect one that `refineColumns` leaves out, such as a counter,
+  // or that column may be the only input.
   const versions = [
     refined,
     plain.map((column) => (column !== target.label && isCodeNa(column) ? withMarkers(column) : column)),
@@ -130,7 +131,7 @@ function orderRows(
     )
   if (!isSeries) return findPlain()
   if (target.task === 'forecast' || !needsWindow) return findOrder(others, { ...request, isSeries })
-  // A window does not change whether the model is meant for new subjects.
+  // Decide as for a plain table whether whole subjects are held out, because a window does not change that.
   const {
     holdsOutGroups = false,
     omitted,
@@ -158,7 +159,7 @@ function withRole(column: Profile, { fields, omitted }: Order): Profile {
     : column
 }
 
-/** Among codes of two capitals, a model file has most likely an input for NA too. */
+/** Whether NA is probably a real category, like Namibia among country codes, and not a missing value. */
 function isCodeNa({ kind, values, missing }: Profile): boolean {
   return (
     kind === 'category' && missing.has('NA') && [...values.keys()].every((text) => /^[A-Z]{2}$/.test(text))

@@ -1,4 +1,4 @@
-// Measures how well the groups of equal values in a column predict the label. It takes time linear in the cells.
+// Groups the rows by a column's value, and measures how well the groups predict the label. Runs in linear time.
 import { shuffle } from '#data-readers/cells/table.ts'
 import { EMPTY, measure, pool } from '#federation/coordinator/summary/moments.ts'
 import { sum, sumBy } from '#util/sum.ts'
@@ -9,11 +9,11 @@ import { type RowProfile, toNumber } from './profile.ts'
 export interface GroupEffect {
   /** The share of the label's variance that lies between the groups, beyond chance. */
   readonly alone: number
-  /** The same for what the inputs leave unexplained. */
+  /** Like `alone`, but as a share of the variance that the model's inputs leave unexplained. */
   readonly added: number
-  /** The part of `added` that the order of the values does not show, because neighboring values differ. */
+  /** The part of `added` that comes from jumps between neighboring values. It is high for codes, low for amounts. */
   readonly unordered: number
-  /** The share of the label's variance that a straight line in the column explains. */
+  /** The share of the label's variance that a linear regression on the column explains. */
   readonly trend: number
 }
 
@@ -23,14 +23,14 @@ const MAX_SAMPLE = { rows: 20_000, cells: 500_000 }
 const MAX_CLASSES_COMPARED = 4
 /** Extreme labels are cut to these quantiles, so that a few rows cannot make a group stand out. */
 const CLIPPED = 0.01
-/** Below this share of the label's variance, what the inputs leave unexplained no longer counts in full. */
+/** A floor for the unexplained share of the variance. Dividing by a tiny residual would inflate `added`. */
 const MIN_UNEXPLAINED = 0.02
-/** The groups' means must vary this many standard errors more than chance makes them. */
+/** An effect counts only if the variance between the groups exceeds chance by this many standard errors. */
 const MIN_ERRORS = 4
 const PASSES = 3
 const NONE: GroupEffect = { alone: 0, added: 0, unordered: 0, trend: 0 }
 
-/** Returns the measurement for any column. The inputs' effect is that of an additive model with straight lines. */
+/** Returns a function that measures a column's effect. A linear fit estimates what `inputs` already explain. */
 export function createEffectMeter(
   label: RowProfile,
   hasClasses: boolean,
@@ -40,7 +40,7 @@ export function createEffectMeter(
     first.flatMap((text, row): Place[] => (label.missing.has(text) ? [] : [[node, row]])),
   )
   const size = Math.min(MAX_SAMPLE.rows, Math.ceil(MAX_SAMPLE.cells / (inputs.length + 1)))
-  // Evenly spaced rows could meet only some of the subjects that take turns.
+  // Sample at random: if subjects alternate row by row, every nth row could miss some of them.
   const places = shuffle(labeled).slice(0, size)
   const read = ({ cells }: RowProfile): string[] => places.map(([node, row]) => cells[node]?.[row] ?? '')
   const targets = toTargets(read(label), hasClasses)
@@ -95,7 +95,7 @@ function toTargets(texts: readonly string[], hasClasses: boolean): Float64Array[
     .map(([name]) => center(texts.map((text) => Number(text === name))))
 }
 
-/** Returns a function that subtracts what the column explains. */
+/** Returns a function that fits the column to the residuals in `rest`, and subtracts the fit in place. */
 function toTerm(column: RowProfile, texts: readonly string[]): (rest: Float64Array) => void {
   if (hasCategories(column)) {
     const groups = [...Map.groupBy(texts.keys(), (at) => texts[at]).values()]
@@ -114,12 +114,15 @@ function toTerm(column: RowProfile, texts: readonly string[]): (rest: Float64Arr
   }
 }
 
-/** Returns sums of squares, less what chance contributes: between the groups, and between each group and its two neighbors. */
+/**
+ * Returns two sums of squares, each corrected for chance. `between` compares each group's mean with the overall mean,
+ * and `rough` compares it with the average of its two neighbors.
+ */
 function analyze(
   values: Float64Array,
   groups: readonly (readonly number[])[],
 ): { between: number; rough: number } {
-  // Each group has its own noise, because the rare values of a quantity often scatter more than its usual ones.
+  // Estimate the noise per group, because the label often scatters more at a column's rare values.
   const parts = groups
     .filter(({ length }) => length > 1)
     .map((rows) => measure(rows.map((row) => values[row] ?? 0)))

@@ -1,4 +1,4 @@
-// What the choice of a table's groups needs, and what it decides.
+// The input and the result of choosing the column that groups a table's rows, such as a patient ID.
 import type { Remark } from '../decisions.ts'
 import type { RowProfile } from './profile.ts'
 
@@ -14,7 +14,7 @@ export interface GroupRequest {
   readonly label?: RowProfile | undefined
   /** Whether the rows are sorted by time. */
   readonly isTimed: boolean
-  /** With a guarantee, the groups are also the protected units. */
+  /** The value of `--epsilon`. If it is set, the guarantee protects each group as a whole. */
   readonly epsilon?: number | undefined
 }
 
@@ -24,6 +24,6 @@ export interface Grouping {
   /** The columns that number subjects. */
   readonly omitted: readonly RowProfile[]
   readonly warnings: readonly Remark[]
-  /** Says that the group is a guess, unless the user is asked about its role anyway. */
+  /** Tells the user that `group` is a guess. It is omitted if another remark asks about the same column. */
   readonly guess?: Remark | undefined
 }

@@ -1,11 +1,11 @@
-// Finds the subject with the most rows, which may fill a leaf of a tree alone.
+// Finds the subject, such as a patient, with the most rows. A tree's leaf with only its rows would reveal its label.
 import { findPerson } from '../privacy/choose-unit.ts'
 import type { Proposal } from '../proposal.ts'
 import { listNames, type RowProfile } from './profile.ts'
 import { findSubjects } from './subjects.ts'
 import type { TargetFlags } from './target.ts'
 
-/** Unless the user has named the groups, subjects also count if they are not held out whole. */
+/** Considers `groups` and, unless the user chose them, also the column that most likely identifies a person. */
 export function findLargestGroup(
   columns: readonly RowProfile[],
   groups: readonly RowProfile[],
@@ -20,7 +20,7 @@ export function findLargestGroup(
     .sort((one, other) => other.rows - one.rows)[0]
 }
 
-/** A leaf takes rows from all nodes, but separate files may use one number for different subjects. */
+/** Counts the largest group's rows. An ID means one subject across nodes only if they are parts of one table. */
 function countLargest(keys: readonly RowProfile[], isOneTable: boolean): number {
   const sizes = new Map<string, number>()
   for (const [node, first] of keys[0]?.cells.entries() ?? [])

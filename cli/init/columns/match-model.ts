@@ -39,7 +39,7 @@ const LOSSES = {
 /** Returns how many values the model returns per sample, or NaN if that is unknown. */
 export const countScores = (model?: ModelPorts): number => product(model?.outputs[0]?.shape ?? [NaN])
 
-/** A model's own loss, and the labels that only it needs, are left out. */
+/** Reads the model's inputs and outputs, except for a built-in loss and the label inputs that only the loss uses. */
 export function readModelPorts(bytes: Uint8Array): ModelPorts {
   const detached = withDetachedLoss(bytes)
   const { inputs, storedLoss, nodes, initializers } = readModel(detached)
@@ -120,7 +120,7 @@ function matchOne(port: Port, columns: readonly Profile[], needsWindow: boolean)
   return encoding && [{ columns, encoding }]
 }
 
-/** Only a window that is asked for may be flat, because any multiple of the columns would fit one. */
+/** Returns the window that fits `shape`. A flat shape may fit by chance, so it counts only with `needsWindow`. */
 function findWindow(shape: readonly number[], width: number, needsWindow: boolean): Input['window'] {
   const rows = product(shape) / width
   const fits = shape.length === 2 ? shape.includes(width) : needsWindow

@@ -1,4 +1,4 @@
-// Finds the notations in which a column's values read as times.
+// Finds the date and time formats that can parse a column's values.
 import { TimeParser, type TimeSettings } from '#data-readers/time/parse-time.ts'
 
 const MIN_PARSED = 0.9

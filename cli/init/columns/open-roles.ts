@@ -1,4 +1,4 @@
-// Finds the columns whose role only the user knows, and asks about those for which the answer matters.
+// Finds columns that could be a category, a subject's ID or a number, and asks the user where the choice matters.
 import { PERSON, toPlain } from '#data-readers/cells/names.ts'
 import { listSteps } from '#data-readers/cells/table.ts'
 import { quote } from '#data-readers/table/diagnosis.ts'
@@ -17,35 +17,35 @@ import { getLearnedLabel } from './target.ts'
 interface Doubt {
   readonly column: RowProfile
   readonly role: Role['choice']
-  /** The share of the label's variance that is at stake. */
+  /** The share of the label's variance that depends on choosing the right role for the column. */
   readonly share: number
-  /** Whether it is a share of all variance, or else of what the inputs leave. */
+  /** True if `share` refers to the label's total variance, false if to the part that the inputs leave unexplained. */
   readonly isOfAll: boolean
   /** The number of different values. */
   readonly size: number
 }
 
-/** A tenth of the variance is about 5 % of the RMSE. */
+/** Ask only about a column that explains this share of the label's variance, which changes the RMSE by about 5 %. */
 const MIN_SHARE = 0.1
-/** The means of codes are unordered. A step or a peak in a quantity makes a smaller part of them so. */
+/** Integers may be category codes if this share of their effect comes from jumps between neighboring values. */
 const MIN_UNORDERED = 1 / 3
-/** If a straight line explains more of what the groups do, beyond some noise, the order means something. */
+/** Integers are a quantity, not codes, if a linear trend explains more than this share of their effect, plus NOISE. */
 const MAX_TREND = 0.4
 const NOISE = 0.01
-/** With fewer rows for each value, a category would be learned by heart. */
+/** The mean number of rows per value that a category needs. With fewer, the model would only memorize the rows. */
 const MIN_REPEATS = 3
 const MAX_QUESTIONS = 3
-/** If a test set has fewer of the nodes' values, it shows that the model is meant for new subjects. */
+/** If less than this share of the test set's IDs occur in training, the model is clearly meant for new subjects. */
 const MIN_KNOWN = 0.5
-/** In fewer rows, a counter may follow the label by chance. */
+/** The rows needed to ask about a counter. In fewer rows, it may correlate with the label by chance. */
 const MIN_COUNTED = 100
-/** On average, this many rows have each number of a counter that several series share. */
+/** A counter with this many rows per value on average is shared by several series, so it is no row number. */
 const MIN_SHARED_COUNTS = 1.5
-/** A row number has gaps of about this size if other rows were removed. */
+/** The largest median step of a row number. Steps above 1 occur when rows were removed from the table. */
 const MAX_ROW_STEP = 10
 const LEFT_OUT = new Set<Profile['kind']>(['identifier', 'text', 'subject', 'person'])
 
-/** `hasFixedGroups` says that the user or the source has settled the subjects. */
+/** Returns warnings and questions about unclear roles. With `hasFixedGroups`, the subject column is already chosen. */
 export function askAboutRoles(choice: ColumnChoice, hasFixedGroups: boolean): Remark[] {
   const { all, inputs, order, target } = choice
   const label = getLearnedLabel(target)
@@ -53,7 +53,7 @@ export function askAboutRoles(choice: ColumnChoice, hasFixedGroups: boolean): Re
   const used = inputs.flatMap(({ columns }) => columns).filter(hasRows)
   const columns = all.filter(hasRows).filter((column) => column !== label)
   const groups = columns.filter(({ name }) => order.fields.groupBy?.includes(name))
-  // A window takes no categories.
+  // A model with a window takes only numbers, so there is no point in asking whether a column is a category.
   const repeated = inputs.some(({ window }) => window) ? [] : columns.filter(repeats)
   const candidates = repeated.flatMap((column) => {
     const role = groups.includes(column) ? 'subject' : used.includes(column) ? 'number' : 'left out'
@@ -72,7 +72,7 @@ export function askAboutRoles(choice: ColumnChoice, hasFixedGroups: boolean): Re
     })
     .filter(({ share }) => share >= MIN_SHARE)
     .sort((one, other) => other.size - one.size || other.share - one.share)
-  // What never changes within the groups of another column only describes them, as a store's size does.
+  // Skip a column that is constant within each group of another, such as a store's size beside the store's ID.
   const settled = [...groups, ...columns.filter(isAnswered).filter(repeats)]
   const own = doubts.filter(({ column, role }, at) => {
     const finer = [...settled, ...doubts.slice(0, Math.min(at, MAX_QUESTIONS)).map((each) => each.column)]
@@ -87,8 +87,8 @@ export function askAboutRoles(choice: ColumnChoice, hasFixedGroups: boolean): Re
 }
 
 /**
- * If each file holds one engine, or all engines start together, their age looks like a row number that they share. A
- * steadily growing quantity differs from a row number by its gaps.
+ * Whether a counter may be a useful input, such as an engine's age, instead of a row number. It may be if several
+ * series share its values (all engines start at cycle 1), or if its steps are too large for a row number.
  */
 function mayBeAge({ kind, cells }: RowProfile): boolean {
   const all = kind === 'counter' ? cells.flat() : []
@@ -117,7 +117,7 @@ const repeats = (column: RowProfile): boolean =>
   column.size === undefined && sum(column.values.values()) >= MIN_REPEATS * column.values.size
 
 function isOpen(column: RowProfile, role: Role['choice'], hasFixedGroups: boolean): boolean {
-  // The name only makes the reading safer: nobody is asked whether to list patients.
+  // Never ask about a column that is named like `patient`: the answer "category" would list people in the manifests.
   if (isAnswered(column) || (column.kind !== 'person' && PERSON.test(toPlain(column.name)))) return false
   if (role === 'subject') return !hasFixedGroups && !(countKnown(column) < MIN_KNOWN)
   if (role === 'number') return column.isInteger && !hasCategories(column)
@@ -131,7 +131,7 @@ function countKnown({ cells, testCells = [] }: RowProfile): number {
   return tested.intersection(new Set(cells.flat())).size / tested.size
 }
 
-/** Holding out whole subjects matters even if other inputs can tell them apart. */
+/** Returns the share of variance that depends on the role. For a subject, it includes what the inputs explain too. */
 function getStake(
   { alone, added, unordered, trend }: GroupEffect,
   { column, role }: Pick<Doubt, 'column' | 'role'>,

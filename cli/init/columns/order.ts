@@ -15,11 +15,11 @@ import { findColumn } from './target.ts'
 
 export interface Order extends Omit<Grouping, 'group'> {
   readonly fields: Pick<DatasetFields, 'time' | 'groupBy'>
-  /** The comments of the fields. */
+  /** The comments that the manifest gets for `fields`. */
   readonly reasons?: { readonly time: string; readonly groupBy: string }
   /** The times of each group on each node, in milliseconds. They are NaN without a time column. */
   readonly series: readonly (readonly number[])[]
-  /** The rows of the longest series on the node where that is shortest. */
+  /** The length of each node's longest series, in rows: the minimum over all nodes. */
   readonly shortestNode?: number
   readonly holdsOutGroups?: boolean
 }
@@ -86,7 +86,7 @@ export function findOrder(columns: readonly RowProfile[], request: OrderRequest)
   }
 }
 
-/** A guarantee protects whole series, so each person must be one. */
+/** Under `--epsilon`, chooses groups so that no person spans several series, because each series is protected alone. */
 export function protectSeries(
   columns: readonly RowProfile[],
   groups: readonly RowProfile[],
@@ -99,7 +99,7 @@ export function protectSeries(
   const guess = guessUnit(columns, request, groups[0])
   if (!guess?.group) return unchanged
   const { group, ...unit } = guess
-  // A smaller unit would cut the series into pieces, and protect no more.
+  // Keep groups that already contain whole people. Splitting them by person would only shorten the series.
   const isLarger = (outer: RowProfile): boolean =>
     isConstantWithin(outer, group) && !isConstantWithin(group, outer)
   return groups.length > 0 && groups.every(isLarger) ? unchanged : { groups: [group], ...unit }

@@ -41,19 +41,19 @@ export interface Profile {
   readonly kind: Kind
   /** How often each cell occurs on each node, and then in the test set. */
   readonly counts: readonly ReadonlyMap<string, number>[]
-  /** Returns the moments of each node, and then of the test set, as if all of their rows had been measured. */
+  /** Returns the count, mean and variance for each node and then the test set, scaled from a sample to all rows. */
   readonly measure: () => Moments[]
-  /** Set if it has a spread of numbers beyond `values`, of which only the moments are known. */
+  /** Set if the column has further numbers that `values` lacks, because a site described them only by quantiles. */
   readonly hasUnlisted?: boolean
   /** The number of rows with each value, in sorted order. Spellings that nodes read as one value are merged. */
   readonly values: ReadonlyMap<string, number>
   /** The number of rows with each cell that stands for a missing value. */
   readonly missing: ReadonlyMap<string, number>
-  /** The cells such as NA that stay among the values of a category. */
+  /** Texts such as NA that usually mean "missing", but are kept as categories of this column. */
   readonly markers?: readonly string[]
-  /** Set if the source has seen it count up before it made rows. */
+  /** Set if the values rose with every raw message, before the messages were combined into rows. */
   readonly isCount?: boolean
-  /** Set if a flag has given the kind. */
+  /** Set if the user has named the column in `--category` or `--number`. */
   readonly answer?: 'category' | 'number'
   readonly isNumeric: boolean
   readonly isInteger: boolean
@@ -62,7 +62,7 @@ export interface Profile {
   readonly unit?: string | undefined
 }
 
-/** A column of a source that has rows: the cells at one position belong together. */
+/** A column whose cells are known, not only its statistics. The same index in two columns is the same row. */
 export interface RowProfile extends Profile {
   /** The first cells of each node. */
   readonly cells: readonly (readonly string[])[]
@@ -73,7 +73,7 @@ export interface RowProfile extends Profile {
 export const hasRows = (column: Profile | undefined): column is RowProfile =>
   column !== undefined && 'cells' in column
 
-/** One node's part of a column, as a description gives it. */
+/** The statistics of a column on one node, without its rows, as in a site's description. */
 export interface ColumnSummary extends Omit<Cells, 'first'> {
   /** The moments of the numbers that `counts` does not list. */
   readonly unlisted?: Moments | undefined
@@ -135,7 +135,7 @@ export function profileSummaries(nodes: readonly Table<ColumnSummary>[]): Profil
   )
 }
 
-/** Returns each column's part of each table. */
+/** Matches the tables' columns by name. Returns each name with its column in every table, or undefined if absent. */
 function alignColumns<Part>(
   nodes: readonly Table<Part>[],
   test?: Table<Part>,

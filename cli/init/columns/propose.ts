@@ -108,12 +108,12 @@ function listRemarks(source: ProfiledSource, choice: ColumnChoice, flags: Target
       compared.filter(({ kind }) => kind !== 'time'),
       target,
     ),
-    // The groups of a series are mostly machines.
+    // Count rare values per group only if groups are held out. Those of a time series are mostly machines, not people.
     ...describeListed(listed, order.holdsOutGroups ? groups : []),
   ]
 }
 
-/** A tank that is filling also rises evenly for a while, and set points also differ between machines. */
+/** Warns that a short recording can mislead: a filling tank looks like a counter, and a set point like an address. */
 function warnOfBriefSigns({ all }: ColumnChoice): Remark[] {
   const doubted = all.filter(({ kind, isNumeric }) => isNumeric && (kind === 'counter' || kind === 'address'))
   if (doubted.length === 0) return []

@@ -17,10 +17,10 @@ const DA_STATUS = 0xfc
 const DA_GOOD = 0xc0
 /** Good, but locally overridden. */
 const DA_OVERRIDE = 0xd8
-/** Bad and uncertain qualities are below this. Sparkplug B adds 500 for a stale value. */
+/** Bad and uncertain OPC DA qualities are below this. Sparkplug B also has the code 500, for a stale value. */
 const DA_UNUSED = 0x80
 const STALE = 500
-/** These words mean nothing else. */
+/** Words that always mark a bad reading, and never a machine's state. */
 const KNOWN_BAD = /^(?:bad|uncertain|questionable|suspect|invalid|false$)/i
 
 export interface Quality {
@@ -32,15 +32,15 @@ export interface Quality {
 export interface RatedFlags {
   readonly good: string[]
   readonly others: string[]
-  /** Whether all others are taken to mark bad values. */
+  /** Whether every flag in `others` is assumed to mark a bad value. */
   readonly areBad: boolean
-  /** Whether a protocol defines all others as bad, so that the flags cannot be a measurement or a state. */
+  /** Whether every flag in `others` is a standard word or code for "bad", so the column is surely a quality flag. */
   readonly areKnown: boolean
 }
 
 export const isQualityName = (name: string, form: keyof typeof RULES): boolean => RULES[form].name.test(name)
 
-/** A code's meaning depends on the other codes: 0 is good in OPC UA, and bad in OPC Classic. */
+/** Sorts flags into good ones and others. It needs all of them, because 0 is good in OPC UA but bad in OPC Classic. */
 export function rateFlags(texts: readonly string[], form: keyof typeof RULES): RatedFlags {
   const rules = RULES[form]
   const isGood = findGoodCodes(texts)
@@ -94,7 +94,7 @@ export function proposeQuality(columns: readonly Profile[], form: keyof typeof R
   )
 }
 
-/** Exports also write the 32 bits of a code with a sign, or in hexadecimal. Telegraf puts it after a text. */
+/** Parses a status code, which may be decimal, signed 32-bit, hexadecimal, or Telegraf's `Text (0x0)`. */
 function toCode(text: string): number {
   const [, hexadecimal] = /(?:^|\()(0x[\da-f]+)\)?$/i.exec(text) ?? []
   const code = hexadecimal === undefined ? toNumber(text) : Number(hexadecimal)

@@ -1,4 +1,5 @@
-// Decides what only the rows together show: counters, addresses, possible people, and markers among categories.
+// Refines the kinds of columns by comparing rows. It finds counters, device addresses and columns that may name people,
+// and keeps markers such as NA as categories.
 import { PERSON, THING, toPlain } from '#data-readers/cells/names.ts'
 import { listSteps } from '#data-readers/cells/table.ts'
 import { sumBy } from '#util/sum.ts'
@@ -8,17 +9,20 @@ import { findClock, findSeries, getQuantile, type Order } from './order.ts'
 import { hasRows, type Profile, type RowProfile, toNumber } from './profile.ts'
 import { hasNameForm, rateSubjects, staysOnNodes } from './subjects.ts'
 
-/** The first rows of each series show whether a column counts. */
+/** Only this many rows of each series are examined to detect a counter. */
 const MAX_ROWS = 2000
-/** A shorter series may rise by chance. */
+/** The steps that a series needs to show a counter. Fewer may rise evenly by chance. */
 const MIN_STEPS = 4
-/** This share of a counter's steps is within one part in `jitterParts` of its unit, or of a multiple up to `lost`. */
+/**
+ * In a counter, `share` of the steps equal its usual increment, give or take 1/`jitterParts` of it. Up to `lost` times
+ * the increment also counts, because messages get lost.
+ */
 const REGULAR = { share: 0.8, jitterParts: 10, lost: 4 }
-/** Unless most messages are lost, this quantile of the steps is the unit. */
+/** This quantile of the steps estimates a counter's increment. It is low because lost messages make steps larger. */
 const UNIT_QUANTILE = 0.25
-/** Measured numbers would have repeated this often, if they were as dense as those of a column without any repeat. */
+/** Unique integers suggest row numbers only if random ones in the same range would have had this many duplicates. */
 const MIN_EXPECTED_REPEATS = 10
-/** A shuffled numbering fills this share of its range, and a sorted one may have any gaps. */
+/** Unsorted integers count as row numbers only if they fill this share of their range. */
 const MIN_FILLED = 0.5
 
 /** The rows of one subject on one node, from the oldest to the newest. */
@@ -30,7 +34,7 @@ interface Series {
   readonly laterMs: number
 }
 
-/** Returns the columns with their final kinds. Those that the user has answered for keep theirs. */
+/** Returns the columns with their final kinds. Those named in `--category` or `--number` keep their kind. */
 export function refineColumns(
   columns: readonly Profile[],
   order: Order,
@@ -48,7 +52,8 @@ export function refineColumns(
   )
   const people = findPeople(open, others)
   const { devices, series } = findDevices(others, keys, order)
-  // A patient's weight is still a quantity for the next patient, and the series' keys are only a guess.
+  // An integer can be a device's address only if groupBy separates devices. Guessed series are too uncertain, and with
+  // held-out subjects, a constant such as a patient's weight is a useful input.
   const mayBeAddress = ({ isNumeric, isInteger }: Profile): boolean =>
     !isNumeric || (isInteger && keys.length > 0 && !order.holdsOutGroups)
   const findKind = (column: RowProfile): Profile['kind'] | undefined => {
@@ -67,11 +72,11 @@ export function refineColumns(
   })
 }
 
-/** An input loses nothing if markers such as NA stay distinct, whether they are values or not. */
+/** Turns markers such as NA into categories of their own. That is harmless even if they do mean "missing". */
 export function withMarkers(column: Profile): Profile {
   const markers = [...column.missing].filter(([text]) => text.trim() !== '')
   if (markers.length === 0) return column
-  // Nodes match a category whatever its case.
+  // Merge spellings such as NA and na, because nodes ignore case when they match a category.
   const spellings = [...Map.groupBy(markers, ([text]) => text.trim().toLowerCase()).values()]
   const added = spellings.map((same) => [same[0]?.[0] ?? '', sumBy(same, ([, count]) => count)] as const)
   return {
@@ -82,7 +87,7 @@ export function withMarkers(column: Profile): Profile {
   }
 }
 
-/** Finds the texts that a manifest would list, although they may name people. */
+/** Finds the category columns whose values may name people. As inputs, their values would appear in a manifest. */
 function findPeople(open: readonly RowProfile[], all: readonly RowProfile[]): Set<RowProfile> {
   const listed = open.filter((column) => hasCategories(column) && !THING.test(toPlain(column.name)))
   const subjects = new Set(listed.length > 0 ? rateSubjects(all).map(({ column }) => column) : [])
@@ -94,11 +99,11 @@ function findPeople(open: readonly RowProfile[], all: readonly RowProfile[]): Se
   )
 }
 
-/** A column `student` with yes and no names nobody. */
+/** Whether the column's name suggests people, unless it only holds yes and no, as a column `student` may. */
 const isNamedPerson = ({ name, values }: Profile): boolean =>
   PERSON.test(toPlain(name)) && ![...values.keys()].every((text) => /^(?:y(?:es)?|no?)$/i.test(text))
 
-/** Rows have series only if they have times. Without declared groups, the columns that tell equal times apart make them. */
+/** Splits timed rows into one series per device. Without `keys`, it guesses which columns identify the device. */
 function findDevices(
   columns: readonly RowProfile[],
   keys: readonly RowProfile[],
@@ -124,11 +129,11 @@ function findDevices(
   return { devices, series }
 }
 
-/** Counters exceed the digits of float32, in which nodes read numbers. */
+/** Parses in double precision. Nodes read numbers as float32, which would round large counts. */
 const readCounts = (texts: readonly string[]): number[] =>
   texts.map((text) => Number.parseFloat(text)).filter((value) => !Number.isNaN(value))
 
-/** Whether no number repeats although chance would have made some, and they ascend or nearly fill their range. */
+/** Whether the column is a row number: too many unique integers for chance, which ascend or fill half their range. */
 function numbersRows({ cells, testCells = [], isInteger, missing }: RowProfile): boolean {
   if (!isInteger || missing.size > 0 || cells.some((first) => new Set(first).size < first.length))
     return false
@@ -146,7 +151,7 @@ function numbersRows({ cells, testCells = [], isInteger, missing }: RowProfile):
   )
 }
 
-/** Whether the numbers rise evenly in each series and never start again, as an engine's cycle does for the next engine. */
+/** Whether the numbers rise evenly in each series. An age, which restarts for each new engine, does not count. */
 function countsUp(column: RowProfile, series: readonly Series[]): boolean {
   if (!column.isNumeric) return false
   const all = series.map(({ node, rows }) => readCounts(rows.map((row) => column.cells[node]?.[row] ?? '')))
@@ -154,7 +159,7 @@ function countsUp(column: RowProfile, series: readonly Series[]): boolean {
   return long.length > 0 && long.every(risesEvenly) && !restartsLater(all, series)
 }
 
-/** The mean of several counts has a fraction, but a counter's unit is whole. */
+/** Whether the values rise by a steady increment. It is rounded, because a row may average several counts. */
 function risesEvenly(values: readonly number[]): boolean {
   const steps = listSteps(values)
   const usual = Math.round(getQuantile(steps, UNIT_QUANTILE))
@@ -162,7 +167,7 @@ function risesEvenly(values: readonly number[]): boolean {
     const multiple = Math.min(REGULAR.lost, Math.max(1, Math.round(step / usual)))
     return Math.abs(step - multiple * usual) <= usual / REGULAR.jitterParts
   })
-  // A counter of 8 or 16 bits wraps around.
+  // A counter of 8, 16 or 32 bits may drop when it wraps around.
   const wraps = (at: number): boolean =>
     [2 ** 8, 2 ** 16, 2 ** 32].some(
       (size) => size - (values[at] ?? 0) <= MIN_STEPS * usual && size > (values[at] ?? 0),
@@ -186,7 +191,7 @@ function restartsLater(all: readonly (readonly number[])[], series: readonly Ser
 /** Whether the column is constant for each device, and differs between all of them. */
 function namesEach(column: RowProfile, devices: readonly RowProfile[]): boolean {
   const { cells, missing, values } = column
-  // Two machines of which one is running show no address.
+  // A column of 0 and 1 is a state, not an address, even if one machine is always on and the other always off.
   if (devices.length === 0 || [...values.keys()].every((text) => [0, 1].includes(toNumber(text))))
     return false
   const names = new Map<string, string>()

@@ -1,4 +1,4 @@
-// Tests the roles that measurements decide, and the questions about those that only the user knows.
+// Tests which column roles `init` infers from the data, and which ones it asks the user about.
 import { describe, expect, it } from 'vitest'
 import { type ColumnTable, toCells } from '#data-readers/cells/table.ts'
 import { Random } from '#training/random.ts'

@@ -13,7 +13,7 @@ const FIXED_REASON = 'Fixed scales a number by its rounded mean and deviation, s
 export const poolNodes = ({ measure }: Profile, nodes: number): Moments =>
   measure().slice(0, nodes).reduce(pool, EMPTY)
 
-/** The numbers are coarse, so they reveal no cell. */
+/** Rounds the mean and deviation coarsely, so that the scale in the manifest reveals no single value. */
 export function toFixedScale(moments: Moments, centerStep = CENTER_STEP): FixedScale {
   const width = Number((getDeviation(moments) || Math.abs(moments.mean) || 1).toPrecision(1))
   const step = centerStep * width

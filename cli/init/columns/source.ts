@@ -1,4 +1,4 @@
-// What the decisions about columns need to know of a source.
+// Describes a data source (files, a sensor or sites) in the form that `init` needs to choose the columns' roles.
 import type { ColumnTable } from '#data-readers/cells/table.ts'
 import { sumBy } from '#util/sum.ts'
 import { formatList } from '#util/text/shorten.ts'
@@ -10,21 +10,21 @@ import type { Target } from './target.ts'
 export interface ProfiledSource {
   /** The number of rows of each node. */
   readonly nodes: ReadonlyMap<string, number>
-  /** They have cells only if the source has rows. */
+  /** These are RowProfiles, unless the source has only statistics, as the descriptions of sites do. */
   readonly columns: readonly Profile[]
-  /** A source without rows must bring its order. */
+  /** The time and group columns. Required if the source has no rows from which to infer them. */
   readonly order?: Order | undefined
-  /** Set if no column decides what is learned, as when the label comes from a log. */
+  /** Set if the label is not one of the columns, as with `--events`. */
   readonly target?: Target | undefined
   /** The rows that the profiles cover, with those of the test set. */
   readonly examinedRows: number
-  /** Whether the profiles may omit missing values. */
+  /** Whether the data may have missing values that the profiles do not show, as when only the first rows were read. */
   readonly mayLack: boolean
   /** Whether the rows are a short excerpt of those that will be trained on. */
   readonly isExcerpt?: boolean
-  /** Says how a node can replace the values of a column. */
+  /** Returns advice on how to map a column's values to others, for nodes that spell them differently. */
   readonly adviseMapping?: (column: string) => string
-  /** What reading the source has decided. */
+  /** The settings and remarks that resulted from reading the source. */
   readonly decisions: readonly Decision[]
 }
 
@@ -35,7 +35,7 @@ export interface RowSource extends ProfiledSource {
 export interface Tables {
   readonly nodes: ReadonlyMap<string, ColumnTable>
   readonly test?: ColumnTable | undefined
-  /** The settings with which nodes find the cells. */
+  /** The fields of the data set that tell nodes where the data is, such as `hostPath`. */
   readonly location: DatasetFields
 }
 

@@ -21,7 +21,7 @@ interface Layout {
   readonly runs: number
 }
 
-/** These also name quantities, such as an engine's size, so they only suggest the safer answer. */
+/** Column names that hint at a subject. They are weak evidence, because `engine` may also be an engine's size. */
 const HINT = new RegExp(
   `engine|vehicle|asset|battery|serial|trial|run|case|driver|player|client|pat|${NUMBER}$`,
 )
@@ -38,7 +38,7 @@ const MIN_REPEATS = { person: 1.1, other: 1.5 }
 const MAX_RUNS_PER_VALUE = 1.5
 const MIN_RUN_ROWS = 3
 const FULL_NAME = /^\p{Lu}[\p{L}'.-]*,?(?: [\p{L}'.-]+){0,2} \p{Lu}[\p{L}'.-]*$/u
-/** This share of the values must be names, and of their words be different. */
+/** For people's names: the share of values that must look like names, and of their words that must be distinct. */
 const MIN_NAMES = 0.7
 export const MIN_UNSHARED = 0.9
 
@@ -55,7 +55,7 @@ export function isDiscrete({ kind, isInteger, size }: RowProfile): boolean {
     : ['category', 'identifier', 'counter', 'text'].includes(kind)
 }
 
-/** Returns the likeliest column first, and also those that only describe a likelier one. */
+/** Returns the columns that may identify subjects, the likeliest first. Unlike `findSubjects`, it keeps attributes. */
 export function rateSubjects(columns: readonly RowProfile[]): Subject[] {
   const rated = columns.filter(mayIdentify).flatMap((column) => rate(column, columns) ?? [])
   return rated.sort((one, other) => other.score - one.score)
@@ -102,7 +102,7 @@ function rateNamed(
   return 10 + sum([4 * Number(isPerson), 2 * Number(isWord), Number(isApart), Number(isRun)])
 }
 
-/** Subjects that take turns also count up, but unlike the number of a row they have attributes. */
+/** Whether the column counts 1, 2, 3… like a visit number. IDs may too, but they have attributes such as an age. */
 const countsWithinSubjects = (column: RowProfile, columns: readonly RowProfile[]): boolean =>
   isCounter(column) && !isDescribed(column, columns)
 
@@ -132,11 +132,11 @@ function rateUnnamed(
 const ascends = (column: RowProfile, { sizes }: Layout): boolean =>
   isNumbered(column) && sizes.every((own) => isAscending([...own.keys()]))
 
-/** Texts have no order that could rise, but many of them in blocks are a panel. */
+/** Whether a text column looks like the IDs of panel data: many values, each in one block of consecutive rows. */
 const isPanel = ({ isNumeric }: RowProfile, layout: Layout): boolean =>
   !isNumeric && isContiguous(layout) && layout.sizes.every(({ size }) => size >= MANY_SUBJECTS)
 
-/** Whether another column is an attribute of the column's groups. */
+/** Whether another column is constant for each value of this one, as the age is for each patient. */
 const isDescribed = (column: RowProfile, columns: readonly RowProfile[]): boolean =>
   columns.some(
     (other) =>

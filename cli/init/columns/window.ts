@@ -12,7 +12,7 @@ const GAP_STEPS = 1.5
 /** If gaps are frequent, as weekends are in business days, skipping their windows would leave too few. */
 const MAX_SKIPPED_WINDOWS = 0.25
 
-/** A window of 0 rows is free to choose. `rows` is the value of `--window`. */
+/** Sets the size of the input's window, unless the model fixes it (`window.rows` > 0). `rows` is from `--window`. */
 export function withWindow(
   input: Input,
   order: Order,

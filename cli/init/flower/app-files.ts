@@ -17,10 +17,10 @@ export interface AppFiles {
 
 const PROJECT_FILE = 'pyproject.toml'
 const ESSENTIALS = [PROJECT_FILE, '__init__.py']
-/** JSON, text files and notebooks are missing on purpose, because they often hold data. */
+/** Files that are copied without a warning. JSON, text files and notebooks are not, because they often hold data. */
 const CODE_OR_SETTINGS =
   /\.(pyi?|sh|toml|ya?ml|cfg|ini)$|^(README|LICENSE)(\.(md|rst|txt))?$|^requirements.*\.txt$/
-/** A longer list would hide the other notes. */
+/** The most file names in one note. A longer list would bury the other notes. */
 const MAX_NAMED = 20
 
 /** Skips hidden files, virtual environments and the paths in `omitted`, without reporting them. */
@@ -47,7 +47,7 @@ export function listAppFiles(app: string, omitted: readonly string[]): AppFiles 
       return found.isDirectory() ? list(path, gitignores) : [{ path, size: found.size }]
     })
   }
-  // A file that lists the whole app, such as `*` in a repository of dotfiles, says nothing about the app's parts.
+  // Skip an outer .gitignore that excludes the whole app, such as one with `*` in a home directory under git.
   const outer = readOuterGitignores(root).filter(
     (file) => !ESSENTIALS.every((name) => matchEntries(root, [file])(name, false)),
   )
@@ -61,7 +61,7 @@ function statAppEntry(path: string) {
   return isWanted ? found : undefined
 }
 
-/** The text serves as a note, and as a remedy after a failed dry run. */
+/** Lists the files that .gitignore kept out of the copy. The text is a note, and is added to a dry run's error. */
 export const describeIgnored = ({ ignored }: AppFiles): string[] =>
   ignored.length === 0
     ? []
@@ -69,7 +69,7 @@ export const describeIgnored = ({ ignored }: AppFiles): string[] =>
         `the app's copy lacks what .gitignore lists: ${formatList(ignored, MAX_NAMED)}. If the app needs one of these, add the line !NAME to the .gitignore in the same directory, and run init again`,
       ]
 
-/** The largest files come first, because they are the most likely to be data. */
+/** Warns of copied files that may be private. It lists the largest first, because they are most likely data. */
 export function describeCopied({ root, copied, links }: AppFiles): string[] {
   const others = copied
     .filter(({ path }) => !CODE_OR_SETTINGS.test(basename(path)))

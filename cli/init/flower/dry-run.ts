@@ -1,4 +1,4 @@
-// Runs a ServerApp against the stand-in of tributary_fl.flower.record. Each run has its own process and its own
+// Runs a ServerApp against the fake nodes of tributary_fl.flower.record. Each run has its own process and its own
 // temporary copy of the app and home directory. Only what the app writes to caches or absolute paths outlasts a run.
 import { spawnSync } from 'node:child_process'
 import { closeSync, existsSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs'
@@ -88,11 +88,11 @@ const REMEDIES: Readonly<Record<Exclude<Problem['problem'], 'Refused' | 'Unusabl
 export const refuse = (reason: string): Error =>
   new Error(`nothing was written, because the ServerApp ${reason}`)
 
-/** Adds what the dry run lacked, because the app's own error rarely shows it. */
+/** Appends the files that .gitignore kept out of the dry run, because the app's own error rarely names them. */
 export const explainFailure = ({ app }: DryRunRequest, message: string): string =>
   [message, ...describeIgnored(app).map(sanitize)].join('. Note that ')
 
-/** After `pip install -e`, Python finds a module in the app's own directory although the image will lack it. */
+/** Throws if the app imported a git-ignored module. That works after `pip install -e`, but would fail in the image. */
 function checkModules(request: DryRunRequest, { outsideModules }: DryRunReport): void {
   const { root, ignored } = request.app
   const missing = outsideModules.find((file) =>

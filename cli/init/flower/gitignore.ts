@@ -15,7 +15,7 @@ export function readGitignore(dir: string): Gitignore[] {
   return isFile ? [{ dir, patterns: readFileSync(file, 'utf8') }] : []
 }
 
-/** Returns the files above `dir` in the same repository, the nearest first. */
+/** Returns the .gitignore files in the parents of `dir`, up to the repository's root, the nearest first. */
 export function readOuterGitignores(dir: string): Gitignore[] {
   const files: Gitignore[] = []
   for (let at = dir; !existsSync(join(at, '.git')); at = dirname(at)) {
@@ -25,11 +25,11 @@ export function readOuterGitignores(dir: string): Gitignore[] {
   return files
 }
 
-/** Returns a test for the entries of `dir`. `files` has the nearest first, and the first one that matches decides. */
+/** Returns a test of whether an entry of `dir` is ignored. The first of `files` (the nearest) that matches decides. */
 export function matchEntries(dir: string, files: readonly Gitignore[]) {
   const matchers = files.map((file) => {
     const parents = relative(file.dir, dir).split('/').filter(Boolean)
-    // The caller has entered these directories, perhaps because a nearer file includes them again.
+    // Un-ignore the parent directories: the caller is already inside them, perhaps because of a nearer `!` rule.
     const entered = parents.map((_, index) => `!/${'*/'.repeat(index + 1)}`)
     const rules = ignore({ ignorecase: false, allowRelativePaths: true }).add(file.patterns).add(entered)
     return (name: string) => rules.test(join(...parents, name))

@@ -5,7 +5,7 @@ import type { Draft } from '../proposal.ts'
 const MIN_TIMEOUT_SECONDS = 30
 const MAX_TIMEOUT_SECONDS = 86_400
 const TIMEOUT_ROWS = 5
-/** Predictions near the boundary between two classes would otherwise switch a relay with every row. */
+/** The least time between two switches. Without it, borderline predictions could toggle a relay with every row. */
 const HOLD_SECONDS = 60
 
 interface Context {

@@ -51,7 +51,7 @@ export async function parseEndpoint(flags: InitFlags): Promise<Endpoint> {
 export const toFilter = (topic: string): string => parseTopicTemplate(withoutShare(topic), '+').filter
 export const withoutShare = (topic: string): string => topic.replace(/^\$share\/[^/]+\//, '')
 
-/** Whether the topic matches the birth of some Sparkplug edge node or device. */
+/** Whether a subscription to the topic would receive Sparkplug birth messages (NBIRTH or DBIRTH). */
 export function matchesBirths(topic: string): boolean {
   const filter = toFilter(topic)
   const [, group = '', , node = '', device = ''] = filter.split('/')

@@ -190,7 +190,7 @@ function proposeCollection(
           ),
         ]
       : []),
-    // The collector's database has its own time and groups.
+    // Replace the whole data set: one that reads a sensor needs no `time` or `groupBy`, as the collector stores both.
     set('dataset', { sensor: name, calendar: calendar && { ...(timeZone && { timeZone }), ...calendar } }),
     explain(
       'dataset.sensor',

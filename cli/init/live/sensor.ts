@@ -20,7 +20,7 @@ export interface Field {
   readonly intervalMs: number
   /** Words among its numbers, which the collector drops. */
   readonly strayWords: readonly string[]
-  /** Whether its whole numbers rose with each message of each device. */
+  /** Whether the field is a counter: an integer that rose with every message of each device. */
   readonly isCount?: boolean
 }
 
@@ -50,7 +50,7 @@ const MAX_SHOWN = 40
 export const toStoredNumber = (value: unknown): number | undefined =>
   tryCall(() => toPropertyValue(PLAIN, value))
 
-/** Whether a flag's value names the field, by its property or by its path. */
+/** Whether `text`, the value of an option such as `--label`, is the field's property name or path. */
 export const isNamed = ({ property: { name, field } }: Field, text: string | undefined): boolean =>
   text !== undefined && (text === field || toLooseName(text) === toLooseName(name))
 

@@ -35,7 +35,7 @@ export function toTables({ rows, fields }: ProposedSensor): Map<string, ColumnTa
   return new Map([...rows].map(([node, all]) => [node, toTable(all)]))
 }
 
-/** Lets the model take numbers in place of words, and returns the properties that map the words. Unused words are not stored. */
+/** Numbers the text categories that the model uses, and returns properties that map each text to its number. */
 export function encodeWords(
   { inputs = [], outputs = [] }: ModelFields,
   all: readonly PropertyFields[],
@@ -44,7 +44,7 @@ export function encodeWords(
   const hasWords = new Set(all.flatMap(({ name, values }) => (values ? name : [])))
   /** By property: the words that 0, 1, 2… stand for. */
   const codes = new Map<string, readonly string[]>()
-  /** The categories that arrive as numbers. */
+  /** The names of the category inputs whose values already arrive as numbers. */
   const numbered = new Set<string>()
   const ofInputs = inputs.flatMap(({ columns = [] }, at) =>
     columns.flatMap(({ name, categories }, place): Decision | [] => {
@@ -72,7 +72,7 @@ export function encodeWords(
   })
   const properties = all.flatMap((property) => {
     const words = codes.get(property.name)?.map(normalizeClass)
-    // The mean of two codes is no code.
+    // A step must keep the last category code, because the mean of two codes is meaningless.
     if (hasSteps && numbered.has(property.name)) return { ...property, aggregate: 'Last' as const }
     if (!property.values) return property
     const values = property.values

@@ -71,7 +71,7 @@ export function proposeForMedia(name: string, data: Media, flags: TargetFlags, m
   const groupBy = group ? [group.name] : flags.given?.settings.groupBy
   const explainRole = (column: Profile): ReturnType<typeof explainInput> => {
     if (groupBy?.includes(column.name)) return explainSubject(true)
-    // The flags for a table's columns do not apply here.
+    // Suggest no option such as --category, because those apply only to tables.
     if (inputs.used.includes(column.name)) return { ...explainInput(column), flag: undefined }
     return { choice: 'left out', evidence: REASONS.number }
   }

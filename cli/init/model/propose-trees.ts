@@ -44,7 +44,7 @@ export function proposeTrees(draft: Draft): Decision[] {
   ]
 }
 
-/** Where few or no rows were read, the mean size of a node's groups still shows how large one of them must be. */
+/** Warns if one group could fill a leaf. The mean group size serves as a lower bound where few rows were read. */
 function warnOfLeaves({
   largestGroup,
   groups = new Map<string, number>(),
@@ -54,7 +54,7 @@ function warnOfLeaves({
 }: Draft): Remark[] {
   const leafRows = TREE_FIELDS.minLeafRows.parse(undefined)
   const means = [...groups].map(([node, count]) => ({
-    // Only a sensor has groups without groupBy.
+    // If there are groups but no groupBy, the data comes from a sensor, whose groups are its devices.
     columns: dataset.groupBy ?? ['device'],
     rows: count > 0 ? Math.ceil((rows.get(node) ?? 0) / count) : 0,
   }))
@@ -104,13 +104,13 @@ function proposeMasks(nodes: number): Decision[] {
   ]
 }
 
-/** Trees send a missing value to one side of each split, so a gap or a new category need not cost a prediction. */
+/** Lets rows with a missing value or an unknown category get a prediction, because trees can handle both. */
 function proposeGaps({ model: { inputs: [input] = [] }, dataset, sensor, decisions }: Draft): Decision[] {
   const { columns = [] } = input ?? {}
   const derived = new Set<unknown>(Object.values(dataset.calendar ?? {}))
   const filled = columns.flatMap((column, place) => {
     if (column.missing || derived.has(column.name)) return []
-    // A mean needs a survey, which a column with a fixed scale does not.
+    // Fill with the center of a fixed scale if there is one, because filling with the mean would need a survey.
     const center = column.scale?.fixed?.center
     const { missing } =
       center === undefined
@@ -120,7 +120,7 @@ function proposeGaps({ model: { inputs: [input] = [] }, dataset, sensor, decisio
   })
   const names = listNames(columns.filter(({ categories }) => categories))
   const isRemoved = decisions.some(({ subject, choice }) => subject === 'dataset.columns' && !choice)
-  // A collector itself drops the words that it does not know, and sites have their own setting.
+  // Add no whenUnknown rule for a sensor, whose collector drops unknown texts, or for sites, which already have one.
   if (names.length === 0 || isRemoved || sensor || dataset.columns?.some(({ whenUnknown }) => whenUnknown))
     return filled
   const listed = names.length + (dataset.columns?.length ?? 0) > MAX_RULES ? ['*'] : names

@@ -10,12 +10,12 @@ import type { InitFlags } from '../flags.ts'
 import { init } from '../init.ts'
 import { proposeForTables } from '../testing/view.ts'
 
-/** The numbers of a row's units. They differ between nodes. */
+/** The IDs from which a test row is built. Different nodes have different patients and stays. */
 interface Row {
   readonly node: number
   readonly patient: number
   readonly stay: number
-  /** Counts the stays of a patient. */
+  /** The number of this stay among those of its patient. */
   readonly visit: number
   readonly row: number
 }

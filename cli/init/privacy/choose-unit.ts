@@ -1,4 +1,5 @@
-// Decides which of a table's identifiers is the person, whom `--epsilon` must protect.
+// Decides which of a table's ID columns identifies the person, whom `--epsilon` must protect. A "unit" is what one ID
+// stands for. Units can nest: a ward (outer) has patients (inner), and a patient (outer) has stays (inner).
 import { isNamedLikeSubject, NO_GROUP } from '#data-readers/cells/names.ts'
 import { sum } from '#util/sum.ts'
 import type { Grouping, GroupRequest } from '../columns/grouping.ts'
@@ -8,18 +9,18 @@ import { type Remark, warn } from '../decisions.ts'
 import { findIdentifiers, type Identifier, staysEqual } from './identifiers.ts'
 
 /**
- * A patient has at most this many stays on average, and a doctor or a ward has more patients. An attribute such as the
- * age makes a patient likelier, and a unit that is too large only protects more.
+ * The most inner units that a person has on average: a patient has a few stays, but a ward has many patients. The limit
+ * is higher for a column with attributes such as an age. Erring upward is safe, as a larger unit protects more.
  */
 const MAX_INNER_UNITS = { bare: 8, described: 16 }
-/** With fewer inner units on average, a column may be a weight or a birth date that some patients share by chance. */
+/** An outer ID needs this many inner units on average. With fewer, it may be a birth date that a few patients share. */
 const MIN_INNER_UNITS = 1.15
-/** Every pair of candidates is compared. */
+/** Limits the work, because every pair of candidates is compared. */
 const MAX_CANDIDATES = 32
 
 type UnitRequest = Pick<GroupRequest, 'nodes' | 'splitBy'>
 
-/** `guessed` may be the person although it has few values. */
+/** Finds the ID columns, and the one for the person. The column `guessed` is a candidate even if it has few values. */
 export function findPerson(
   columns: readonly RowProfile[],
   { nodes = 1, splitBy }: UnitRequest,
@@ -32,7 +33,7 @@ export function findPerson(
     .slice(0, MAX_CANDIDATES)
   const enough = Math.max(MANY_SUBJECTS * tables, 2 * nodes)
   const numerous = repeated.filter(({ column, units }) => column === guessed || units >= enough)
-  // A few machines are no people, but a few patients must still replace their stays.
+  // A column with few values, such as 3 machines, is a candidate only if it contains many units, such as stays.
   const candidates = repeated.filter((outer) =>
     numerous.some((inner) => inner === outer || contains(outer, inner)),
   )
@@ -43,7 +44,7 @@ export function findPerson(
   return { person, identifiers }
 }
 
-/** Of two columns that cross, such as patients and nurses, the patients are more, have more attributes and stay at one node. */
+/** Sorts the likeliest person first. Patients outnumber nurses, have more attributes and stay on one node. */
 function byLikelihood(one: Identifier, other: Identifier): number {
   const rate = ({ units, attributes, isCode, isPerson, isApart, column }: Identifier): number[] => [
     units * (1 + attributes) * (isCode || isPerson ? 2 : 1) * (isApart ? 2 : 1),
@@ -64,7 +65,7 @@ const hasSeveral = (outer: Identifier, inner: Identifier): boolean =>
 const contains = (outer: Identifier, inner: Identifier): boolean =>
   outer.units < inner.units && staysEqual(outer.column, inner.repeats)
 
-/** Whether `outer` is an attribute of the units of `inner`: nearly unique, or shared by the nodes like a first name. */
+/** Whether `outer` is just an attribute of `inner`, like a nearly unique birth date or a common first name. */
 function describes(outer: Identifier, inner: Identifier): boolean {
   if (outer.isCode || isNamedLikeSubject(outer.column.name) || !(inner.isCode || inner.isPerson)) return false
   const isShared = inner.isApart && !outer.isApart
@@ -75,17 +76,17 @@ function describes(outer: Identifier, inner: Identifier): boolean {
   )
 }
 
-/** A patient's number replaces that of the stay, even if few patients come twice. */
+/** Whether to protect `outer` instead of `inner`, such as the patient instead of the stay, even if few come twice. */
 function replaces(outer: Identifier, inner: Identifier): boolean {
   return contains(outer, inner) && (outer.isCode || outer.isPerson || hasSeveral(outer, inner))
 }
 
-/** Whether `outer` is a ward or a doctor. A patient may also have many visits, but then most attributes are the patient's. */
+/** Whether `outer` groups many people, like a ward. A patient with many visits differs by having most attributes. */
 function isCrowd(outer: Identifier, inner: Identifier, all: readonly Identifier[]): boolean {
   if (!contains(outer, inner)) return false
-  // The outer column itself is one of the inner column's attributes.
+  // Count the attributes that only `inner` has. Its total also includes `outer` and the attributes of `outer`.
   const own = inner.attributes - outer.attributes - 1
-  // Even a few people with attributes of their own share a doctor or a postal code.
+  // If `inner` is clearly the person, `outer` is something shared, like a doctor, however few people share it.
   if (inner.isPerson && !outer.isPerson && own > outer.attributes) return true
   const most = outer.attributes > 0 ? MAX_INNER_UNITS.described : MAX_INNER_UNITS.bare
   if (inner.units <= most * outer.units) return false
@@ -94,7 +95,7 @@ function isCrowd(outer: Identifier, inner: Identifier, all: readonly Identifier[
   return outer.attributes <= Math.max(own, 1)
 }
 
-/** Replaces a guess that was made only to hold out subjects. Returns undefined if no column can be the person. */
+/** Guesses the column to protect, or returns undefined. It overrides `guessed`, which was chosen only for the split. */
 export function guessUnit(
   columns: readonly RowProfile[],
   request: UnitRequest,
@@ -129,7 +130,7 @@ function warnOfSkipped(column: RowProfile): Remark[] {
   return count > 0 ? [warn(column.name, evidence)] : []
 }
 
-/** The user's groups stay, even if they divide a person. A rival that may be a measurement becomes an input. */
+/** Keeps the user's groups, but warns if a person spans several. Only clear ID columns are removed from the inputs. */
 export function checkUnit(
   columns: readonly RowProfile[],
   request: UnitRequest,

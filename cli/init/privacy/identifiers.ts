@@ -23,36 +23,36 @@ export interface Identifier {
   readonly units: number
   /** A sample of the rows that repeat a value. */
   readonly repeats: readonly Repeat[]
-  /** The number of other columns that describe its units, as age and sex describe a patient. */
+  /** The number of other columns that are constant for each ID, as age and sex are for a patient. */
   readonly attributes: number
-  /** Whether the values look issued, not measured. */
+  /** Whether the values look like assigned IDs, such as consecutive or long numbers, and not like measurements. */
   readonly isCode: boolean
   readonly isPerson: boolean
-  /** Whether there are several nodes, and they have values of their own. */
+  /** Whether there are several nodes, and they share almost none of the values. */
   readonly isApart: boolean
 }
 
 const MAX_MISSING_SHARE = 0.25
 const MAX_COMPARED = { columns: 64, rows: 2000 }
-/** Typing errors may break a dependency in this share of the rows. */
+/** An attribute may differ in this share of the rows that repeat an ID, to allow for typing errors. */
 const MAX_EXCEPTIONS = 0.01
-/** The share of the values that must repeat. A few measurements are equal by chance. */
+/** The share of an ID column's values that must repeat. It is higher for `other`, as measurements repeat by chance. */
 const MIN_REPEATED = { code: 0.01, other: 0.15 }
-/** Unless the nodes have values of their own, a column with fewer values on each is taken for a category. */
+/** The values per node that an ID column needs if the nodes share values. With fewer, it is taken for a category. */
 const MIN_SHARED_UNITS = 30
-/** A column describes the units if chance would have made it differ in this many repeats. */
+/** A constant column counts as an attribute only if an unrelated one would have differed in this many repeated rows. */
 const MIN_AGREEMENTS = 10
-/** Weights in grams and postal codes are shorter. */
+/** Numbers with this many digits look like IDs. Weights in grams and postal codes have fewer. */
 const MIN_CODE_DIGITS = 6
-/** In a numbering, this share of the steps between values is the smallest step. */
+/** Sorted values count as consecutive IDs if this share of the steps between them equals the smallest step. */
 const MIN_DENSE_SHARE = 0.9
-/** If the median step is this many times the smallest, values hardly repeat by chance. */
+/** Values are sparse if their median step is this many times the smallest. Sparse values rarely repeat by chance. */
 const MIN_SPARSE_RATIO = 10
-/** A percentage also has every value from 0 on. */
+/** A numbering from 0 or 1 must have more values than this, or it could be a percentage. */
 const MAX_SCALE_VALUES = 101
 const COMPACT_DATE = /^(?:19|20)\d\d(?:0[1-9]|1[0-2])[0-3]\d$/
 
-/** @param isOneTable whether all rows come from one table, so that shared values say nothing about a column */
+/** With `isOneTable`, the nodes are parts of one table, so a value on several nodes may still be an ID. */
 export function findIdentifiers(columns: readonly RowProfile[], isOneTable: boolean): Identifier[] {
   const subjects = new Set([
     ...findSubjects(columns).map(({ column }) => column),
@@ -80,7 +80,7 @@ export function findIdentifiers(columns: readonly RowProfile[], isOneTable: bool
   })
 }
 
-/** Values that the nodes do not share also fit periods or age groups, so a quantity's name asks for more evidence. */
+/** Whether a column with repeats is an ID. One named like `year` or `age` needs more than differing between nodes. */
 function showsIdentity({ column, units, attributes, isApart }: Identifier, isEvident: boolean): boolean {
   const isMany = units >= MIN_SHARED_UNITS * column.cells.length
   if (isMany && (attributes > 0 || isNamedLikeSubject(column.name))) return true
@@ -114,7 +114,7 @@ function indexRows({ cells, missing, isNumeric }: RowProfile) {
   }
 }
 
-/** `isEvident` says that no measurement would repeat such values. */
+/** Judges values by their form. `isCode`: they look like IDs. `isEvident`: no measurement would repeat such values. */
 function describeForm(
   column: RowProfile,
   values: readonly string[],
@@ -142,7 +142,7 @@ function describeForm(
   }
 }
 
-/** Whether the column keeps its value in the rows that repeat an identifier. Missing cells count for neither side. */
+/** Whether the column has the same value in rows with the same ID, with few exceptions. Missing cells are skipped. */
 export function staysEqual({ cells, missing }: RowProfile, repeats: readonly Repeat[]): boolean {
   let allowed = MAX_EXCEPTIONS * repeats.length
   return repeats.every(([node, firstRow, row]) => {
@@ -152,7 +152,10 @@ export function staysEqual({ cells, missing }: RowProfile, repeats: readonly Rep
   })
 }
 
-/** A column that is derived from a quantity, as an age group is from the age, never returns to an earlier value. */
+/**
+ * Whether the column returns to earlier values when the rows are sorted by the supposed ID, as a real attribute does.
+ * If it does not, the "ID" may be a quantity such as the age, and the column its age group.
+ */
 function variesFreely(
   { cells, missing }: RowProfile,
   firstRows: readonly (readonly number[])[],

@@ -57,8 +57,8 @@ function checkCoverable({ task, model, dataset }: Draft, choice: ModelChoice): v
 }
 
 /**
- * Replaces the columns, whose comments count their missing cells exactly. For a built-in model, every column gets a fill
- * value, so that the manifests do not show which have gaps, and an unknown category costs no row.
+ * Sets the input columns again to drop their comments, which reveal exact counts of missing cells. For a built-in
+ * model, all columns get a fill value, which hides which ones have gaps and keeps rows with an unknown category.
  */
 function hideGaps({ model: { inputs = [] } }: Draft, choice: ModelChoice): Decision[] {
   const fill = (column: ColumnFields): ColumnFields => (choice === 'file' ? column : withFillValue(column))

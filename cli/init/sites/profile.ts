@@ -11,7 +11,7 @@ const KINDS: Partial<Record<ColumnDescription['type'], Profile['kind']>> = {
   Text: 'text',
 }
 
-/** `settings` convert the values. The columns in `classes` have only their listed values. */
+/** Applies the conversions in `settings`. The columns in `classes` are class labels, so their quantiles are ignored. */
 export function profileSites(
   datasets: readonly DatasetDescription[],
   settings: Settings,
@@ -72,7 +72,7 @@ function measureQuantiles(
     const slope = (high.value - low.value) / (high.share - low.share)
     const part = count * (to - from)
     const mean = low.value + slope * ((from + to) / 2 - low.share)
-    // The variance of an even distribution is a twelfth of its squared width.
+    // The variance of a uniform distribution is a twelfth of its squared width.
     return pool(total, { count: part, mean, squares: (part * (slope * (to - from)) ** 2) / 12 })
   }, EMPTY)
 }

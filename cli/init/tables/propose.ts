@@ -91,7 +91,7 @@ function findQuality(
   )
 }
 
-/** Returns a column for each tag, and the step that tells nodes how to make rows of them. */
+/** Pivots a table of (time, tag, value) rows into one column per tag. `step` configures nodes to do the same. */
 function profileLongTable(
   data: Tables,
   { columns, ...long }: LongColumns & { readonly columns: readonly RowProfile[] },

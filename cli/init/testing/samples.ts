@@ -8,7 +8,7 @@ import { modelBytes } from '#training/testdata/models.ts'
 import type { InitFlags } from '../flags.ts'
 import { buildModel } from '../model/build-model.ts'
 
-/** Writes its files into the directory. */
+/** Writes sample data into `dir`, and returns the flags for `init`. */
 type Sample = (dir: string) => InitFlags
 type Columns = Record<string, (row: number, node: number) => string | number>
 

@@ -1,4 +1,4 @@
-// Shows a proposal as the user gets it.
+// Renders a proposal for tests, as the user would see it.
 import type { ModelPorts } from '../columns/match-model.ts'
 import { proposeForColumns } from '../columns/propose.ts'
 import { profileTables, type Tables } from '../columns/source.ts'

@@ -28,7 +28,7 @@ export function describeProtection(
   ].filter((part) => part !== undefined)
 }
 
-/** A restored status describes the rounds of the earlier UID. */
+/** Finds the campaign's unconfirmed charge. After a restore from a backup, it is under the old UID, `observedUid`. */
 export const findUnconfirmedEntry = (
   { metadata, status }: Campaign,
   { account }: Budget,

@@ -26,7 +26,7 @@ export function buildRefitSpec(
   const rounds = best?.round ?? publishedRound ?? round ?? getRounds(spec)
   const { chooseRound: _chooseRound, ...scoring } = { profiles: [], ...evaluators }
   const { split, metrics } = spec.evaluation
-  // Only a container trainer has other metrics, and it has no refit.
+  // The cast is safe: only a container trainer has custom metrics, and its campaigns cannot have a refit.
   const ofUntil = until?.metric as NonNullable<typeof metrics>[number] | undefined
   return {
     ...spec,
@@ -35,13 +35,13 @@ export function buildRefitSpec(
     evaluation: {
       ...spec.evaluation,
       holdoutFraction: REFIT_HOLDOUT,
-      // A single group can be a large part of a node's samples.
+      // Holding out even one whole group could cost a node a large part of its samples, so use Tail instead.
       split: split === 'Groups' ? 'Tail' : split,
-      // A test set must score both models with the verdict's metric.
+      // `until` is dropped, so list its metric here. A test set can then compare the refit with the first model.
       ...(ofUntil && ofUntil !== 'loss' && { metrics: [...new Set([ofUntil, ...(metrics ?? [])])] }),
     },
     ...(evaluators && { evaluators: scoring }),
-    // mustImprove compares until.metric. This patience never ends the campaign.
+    // Keep `until` for mustImprove, which compares its metric. A patience of all rounds never stops early.
     ...(evaluators?.mustImprove && until && { until: { metric: until.metric, patience: rounds } }),
     publish: spec.publish === 'Never' ? 'Never' : 'OnCompletion',
   }

@@ -101,7 +101,7 @@ async function simulateRefit(
     ...(round.spec.publish !== 'Never' && { modelBytes: final.model, isTrained: true }),
     round: { ...round, metadata: { ...round.metadata, name }, spec: buildRefitSpec(round.spec, status) },
     onRound: (finished) => plan.onRound(name, finished),
-    // The dashboard and the kept run have the first campaign, whose scores rest on enough samples.
+    // Do not report the refit to the dashboard or the saved run, because it holds out too few samples for scores.
     onObservation: undefined,
     onEnd: undefined,
   })
@@ -199,7 +199,7 @@ class TrainerPoolCache {
       const pool = new TrainerPool(this.#choosePool(data), data, test?.table)
       this.#last = { dataset, data, test, pool }
     } else if (round.spec.evaluation.holdoutFraction > this.#holdout) {
-      // Like a pod, a thread never moves the border of a Tail split back in time.
+      // A thread's Tail split never moves back in time, so holding out more samples than before needs new threads.
       const { data, test, pool } = this.#last
       await pool.close()
       this.#last = { dataset, data, test, pool: new TrainerPool(this.#choosePool(data), data, test?.table) }

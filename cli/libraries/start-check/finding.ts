@@ -6,7 +6,7 @@ export type Round = CampaignFolder['rounds'][number]
 export interface StartFinding extends Finding {
   /** Blocker: a campaign cannot start. Advice: it starts anyway. Unchecked: a run may still fail for this cause. */
   readonly kind: 'Blocker' | 'Advice' | 'Unchecked'
-  /** Set if what was not checked could only have given advice, so that it casts no doubt on the start. */
+  /** Set on an Unchecked finding if the skipped check could only have given advice, and never a blocker. */
   readonly onlyAdvice?: true
   /** The reason that the status would show. */
   readonly reason?: string

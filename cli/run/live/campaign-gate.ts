@@ -33,7 +33,7 @@ export interface GateOptions {
 }
 
 const POLL_MS = 1_000
-/** The counts change with every reading, so the pause between two lines doubles from the first to the longest. */
+/** The pause between progress lines doubles from `first` to `longest`, because the counts change with every reading. */
 const PRINT_MS = { first: 10_000, longest: 120_000 }
 /** How long a quorum waits for the other nodes. */
 const STRAGGLER_MS = 30_000

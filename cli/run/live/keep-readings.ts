@@ -22,7 +22,7 @@ const INTERVAL_MS = 600_000
 const ALL_PAGES = 2 ** 30
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 
-/** Saves regularly, when the result is disposed, and before a signal ends the process. A failure leaves the earlier file as it was. */
+/** Saves the readings periodically, on disposal and before a signal ends the process. A failure keeps the old file. */
 export function keepReadings(stores: readonly Store[], print: (line: string) => void): AsyncDisposable {
   const queue = new SerialQueue()
   const saveAll = async (isLast: boolean): Promise<void> => {
@@ -42,7 +42,7 @@ export function keepReadings(stores: readonly Store[], print: (line: string) => 
   }
   let isEnding = false
   const onSignal = (name: NodeJS.Signals): void => {
-    // The run handles the first signal of each kind by stopping in order. Only a repeated one would end the process.
+    // On the first signal, the run's own listener stops it gracefully. Only a repeated signal needs handling here.
     if (process.listenerCount(name) > 1 || isEnding) return
     isEnding = true
     print('The run ends as soon as the readings are saved.')
@@ -53,7 +53,7 @@ export function keepReadings(stores: readonly Store[], print: (line: string) => 
   const stopListening = (): void => {
     for (const name of SIGNALS) process.off(name, onSignal)
   }
-  // This listener must be first, because the run's own is removed when it is called.
+  // Run before the run's own `once` listener, so that `onSignal` still counts that listener on the first signal.
   for (const name of SIGNALS) process.prependListener(name, onSignal)
   return { [Symbol.asyncDispose]: saveLast }
 }

@@ -55,7 +55,7 @@ export function showProfileProblems(
   }
 }
 
-/** Returns a function that unsubscribes and prints the counts. A status loses them when its collectors disconnect. */
+/** Tracks the collectors' last counts, which vanish on disconnect. The returned function stops and prints them. */
 export function keepProfileCounts(profiles: Caches['profiles'], print: (line: string) => void): () => void {
   const lines = new Map<string, string>()
   const unsubscribe = profiles.subscribe(({ object: { metadata, status } }) => {

@@ -53,7 +53,7 @@ it.each<[string, (row: number) => Row, object?]>([
   })
 })
 
-// The log ends with its event at 60 s, so it covers the wait of 5 s for the rows up to 55 s.
+// A label needs the next 5 s of the log. The log ends at 60 s, so only the rows up to 55 s get a label.
 const UNCOVERED = '44 rows outside the period that the event log covers'
 
 it.each([

@@ -10,12 +10,12 @@ import { countOf } from '#util/text/count.ts'
 
 export interface SampleCount {
   readonly samples: number
-  /** Such as `55 samples (341 rows without a label)`. */
+  /** Such as `55 samples (not used: 341 rows without a label)`. */
   readonly text: string
 }
 
 const FIRST_ROWS = 2_000
-/** The commonest causes in live data, and two that only a data set with an event log has. */
+/** Short texts for the usual reasons why a row makes no sample. The last two occur only with an event log. */
 const CAUSES: Readonly<Record<string, string>> = {
   noLabel: 'without a label',
   missingLabel: 'without a label',
@@ -54,7 +54,7 @@ export async function countWithEvents(
     onMatches: (found) => (matches = found),
   })
   const { training, heldOut } = splitAtTime(spans ?? new Float64Array(), countHeldOut(rows, holdoutFraction))
-  // The reader counts these samples among those without a label.
+  // The reader counts rows outside the event log's period as `noLabel`. Report them separately.
   const uncovered = matches?.countUncovered() ?? 0
   const causes = { ...skipped, noLabel: (skipped?.noLabel ?? 0) - uncovered, uncovered }
   const samples = training.length + heldOut.length

@@ -1,5 +1,5 @@
-// Finds the Sparkplug B senders whose birth is missing. Only a birth has the names of aliases, and the values that
-// do not change. An edge node sends it when it connects, so a plant that already runs sends none unless it is asked.
+// Finds Sparkplug B senders whose birth message is missing. Only that message maps aliases to names and has the values
+// that never change. An edge node sends it on connecting, so one that is already running must be asked for it.
 import { decodePayload } from '#edge-agent/collector/payloads/sparkplug-protobuf.ts'
 import {
   isSparkplugTopic,
@@ -15,7 +15,7 @@ import { matchesBirths } from '../address.ts'
 export class BirthTracker {
   /** The names and aliases that each sender has declared. */
   readonly #declared = new Map<string, Set<unknown>>()
-  /** The topic for a rebirth request, by the sender of metrics that no birth has declared since. */
+  /** Maps each sender that has sent undeclared metrics to the topic for its rebirth request. */
   readonly #missing = new Map<string, string>()
 
   /** Returns the topic for a rebirth request if the message has undeclared metrics. */

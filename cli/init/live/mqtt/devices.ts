@@ -109,7 +109,7 @@ function separate(
   }
 }
 
-/** Devices have the same numbers. A level such as `power`, or the ID of a variable, has its own and shares only words. */
+/** Whether the values of `key` send mostly the same numeric fields, as devices do but quantities (`power`) do not. */
 function sharesFields(key: Key, { readings, paths }: Traffic, propertyLevel = -1): boolean {
   if (new Set(readings.map(key)).size === 1) return true
   const owners = new Map<string, Set<unknown>>()
@@ -122,7 +122,7 @@ function sharesFields(key: Key, { readings, paths }: Traffic, propertyLevel = -1
   return 2 * [...owners.values()].filter(({ size }) => size > 1).length >= owners.size
 }
 
-/** An Influx measurement is a kind of reading, not a machine, if a tag tells its lines apart. */
+/** Whether Influx measurement names are kinds of readings, not machines. They are if a tag varies within one. */
 function areMeasurementsKinds({ context }: Traffic): boolean {
   return [...context].some(([path, all]) => {
     const lines = path.startsWith('tags.') ? all.filter(({ reading }) => isInflux(reading.entry)) : []
@@ -131,7 +131,7 @@ function areMeasurementsKinds({ context }: Traffic): boolean {
   })
 }
 
-/** Such a field has the label's name among its values, or it is the ID of an OPC UA variable. */
+/** Whether the field's values name quantities: one of them is the label's name, or they are OPC UA variable IDs. */
 export function namesQuantities(path: string, context: Values, label: string | undefined): boolean {
   if (path === 'NodeId' && context.has('Value.Value')) return true
   return (

@@ -16,9 +16,9 @@ import { MOST } from './roles.ts'
 
 export interface Observation {
   readonly path: string
-  /** The level or path without the selectors that separate series. */
+  /** The topic level or path that the value comes from, without selectors such as `[line=a]`. */
   readonly source: string
-  /** The texts that these selectors match. */
+  /** The values in those selectors, such as `a`. */
   readonly series: readonly string[]
   /** The level of the topic that names the property. */
   readonly level: string | undefined
@@ -39,7 +39,7 @@ export interface Proposed {
 
 /** A value is held for this many of its longest pauses. */
 const HELD_PAUSES = 3
-/** Fewer numbers may rise by chance. */
+/** The values per device that are needed to detect a counter. Fewer may rise by chance. */
 const MIN_COUNTED = 5
 const RARE_SECONDS = 3600
 const DAY_SECONDS = 86_400
@@ -74,7 +74,7 @@ export function proposeFields(
   const total = new Set(observations.map(({ reading }) => reading)).size
   const pauses = usable.map(({ all }) => listPauses(all))
   const intervals = pauses.map((own) => getQuantile(own))
-  // A value that is sent only on change tells nothing about the usual rate, but all of a device's messages do.
+  // Sparkplug B sends a value only when it changes, so measure the rate over all of a device's messages.
   const usual = isLasting(observations) ? listPauses(observations) : intervals.filter(Number.isFinite)
   const usualSeconds = Math.round(getQuantile(usual) / 1000)
   // One rare field, such as a firmware version, is no reason for steps.
@@ -116,11 +116,11 @@ export function proposeFields(
   }
 }
 
-/** Sparkplug B sends only changes, and a value is valid until the next one or its sender's death. */
+/** Whether the values stay valid until they change or their sender disconnects, as in Sparkplug B. */
 const isLasting = (all: readonly Observation[]): boolean =>
   all.every(({ reading }) => isSparkplugTopic(reading.message.topic))
 
-/** Steps and held values blur a count, so the messages themselves show it best. */
+/** Whether the field is a counter. This looks at messages, because rows average or repeat their values. */
 function isCount(all: readonly Observation[]): boolean {
   return [...Map.groupBy(all, ({ device }) => device).values()].every((own) => {
     const numbers = own.map(({ value }) => toStoredNumber(value) ?? NaN)

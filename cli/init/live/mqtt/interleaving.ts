@@ -1,11 +1,12 @@
-// Measures how the readings with different values of a field follow each other. The readings of a state replace
-// those of the previous state, whereas those of a second series come in addition.
+// Uses the timing of readings to tell whether a field is a state (run, stop) or separates series (line a, line b).
+// Readings of a new state replace those of the old one, whereas readings of a second series come in addition. Below, a
+// "text" is one value of that field, and an "instant" is a burst of readings that are sent together.
 import { listSteps } from '#data-readers/cells/table.ts'
 import { sum } from '#util/sum.ts'
 import { getQuantile } from '../../columns/order.ts'
 
 export interface Timing {
-  /** Ascending. */
+  /** The time of each reading in milliseconds, in ascending order. */
   readonly times: readonly number[]
   /** For each reading, the number of its instant. Readings that are sent together share one. */
   readonly instants: readonly number[]
@@ -13,16 +14,18 @@ export interface Timing {
 
 export interface Pattern {
   /**
-   * `simultaneous`: different texts share instants. `independent`: one text keeps its own rhythm among the others.
-   * `turns`: it does, but all readings together have one rhythm too. `irregular` and `successive`: the text changes
-   * often or rarely.
+   * How the field's values are spread over time.
+   * - `simultaneous`: different values arrive together.
+   * - `independent`: the most frequent value arrives at a steady rate, whatever arrives in between.
+   * - `turns`: like `independent`, but the values alternate and all readings together have a steady rate too.
+   * - `irregular`, `successive`: there is no steady rate, and the value changes often or rarely, respectively.
    */
   readonly timing: 'simultaneous' | 'independent' | 'turns' | 'irregular' | 'successive'
-  /** Whether each text returns at a steady rate. */
+  /** Whether each value of the field recurs at a steady rate. */
   readonly isRegular: boolean
   /** Whether all readings together come at a steady rate. */
   readonly hasOneRhythm: boolean
-  /** Whether some number is much closer to the last one with the same text than to the one just before. */
+  /** Whether some measurement is much smoother within each value of the field than from one reading to the next. */
   readonly separatesValues: boolean
 }
 
@@ -30,22 +33,25 @@ export interface Pattern {
 const INSTANT_SHARE = 0.1
 /** The width of an instant if the readings are too few to have a usual pause. */
 const INSTANT_MS = 50
-/** Fewer repetitions show no rhythm. */
+/** The repetitions that are needed to detect a steady rate. */
 const MIN_REPEATS = 3
-/** A random state can keep a rhythm by chance, but not for this many repetitions. */
+/** A randomly changing state can recur at a steady rate by chance, but not this many times. */
 const SURE_REPEATS = 10
-/** Allows for lost and delayed messages. */
+/** The share of readings that must fit a pattern. The rest allows for lost and delayed messages. */
 const NEARLY_ALL = 0.8
 /** A clock is much coarser than another if its pauses are this many times as long. */
 const COARSER = 4
-/** A pause in which a reading was replaced is twice as long as the others. */
+/** Pauses are steady if they differ by less than this factor. A skipped reading would double a pause. */
 const STEADY = 1.5
-/** A text changes often if it does in this share of the readings. */
+/** The field counts as changing often if it changes in this share of the readings. */
 const OFTEN = 0.25
-/** Fewer numbers than this share may be other names of a text, as a frequency is of a radio channel. */
+/**
+ * Measurements that are constant for each value of the field show separate series only if they make up this share of
+ * all. A few may just restate the field, as a frequency restates a radio channel.
+ */
 const MANY = 0.25
 
-/** `order` sorts the readings. Their own time counts, unless it is much coarser than their arrival. */
+/** Sorts readings by their timestamps, or by arrival if those are much coarser. `order` has the sorted indexes. */
 export function groupIntoInstants(
   clocks: readonly (readonly [ownMs: number, arrivedMs: number])[],
 ): Timing & { order: number[] } {
@@ -61,7 +67,7 @@ export function groupIntoInstants(
   return { order, times, instants: (instants.at(-1) ?? 0) + 1 < MIN_REPEATS ? number(INSTANT_MS) : instants }
 }
 
-/** Half of the time passes in pauses of at least this length, however many readings come in each burst. */
+/** Returns the median pause, weighted by duration, so that the many short pauses within bursts hardly count. */
 function getUsualPause(times: readonly number[]): number {
   const pauses = listSteps(times.toSorted((one, other) => one - other)).sort((one, other) => other - one)
   let rest = sum(pauses) / 2
@@ -92,7 +98,7 @@ export function judgeField(
       ? sets.filter(({ size }) => size === distinct).length >= NEARLY_ALL * sets.length
       : rhythm !== undefined,
     hasOneRhythm,
-    // Most fields never need this, and it costs a pass over all columns.
+    // A getter, because most fields never need this value, and it costs a pass over all columns.
     get separatesValues() {
       const moving = columns.map((numbers) => sumChanges(texts, numbers)).filter(({ between }) => between > 0)
       const apart = moving.filter(({ within, between }) => 2 * within < between)
@@ -104,7 +110,7 @@ export function judgeField(
 const isSteady = (pauses: readonly number[], usual = pauses): boolean =>
   getQuantile(pauses, NEARLY_ALL) < STEADY * getQuantile(usual, 1 - NEARLY_ALL)
 
-/** `common` and `second` are the positions of the two most frequent texts. */
+/** Detects a steady rate. `common` and `second` index the readings with the field's two most frequent values. */
 function findRhythm(
   common: readonly number[],
   second: readonly number[],

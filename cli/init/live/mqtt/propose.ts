@@ -1,4 +1,5 @@
-// Proposes a sensor for recorded messages, and corrects it until the collector's intake mixes no series. It does no I/O.
+// Proposes a sensor for recorded MQTT messages. It replays them through the collector's code, and refines the sensor
+// until no property mixes the values of several series, such as two machines. It does no I/O.
 import { Intake } from '#edge-agent/collector/intake/intake.ts'
 import { TimestampReader } from '#edge-agent/collector/payloads/timestamps.ts'
 import type { Row } from '#edge-agent/collector/row.ts'
@@ -71,7 +72,7 @@ export function proposeForMessages(
     const sure = draft.mixes.filter(({ isSure }) => isSure)
     const separation = separate(sure, draft, source.survey, request)
     const next = separation && draftSensor(source, request, separation)
-    // A sensor that stores nothing mixes nothing, but it is no improvement.
+    // Stop if the refined sensor stores no rows. It would mix no series, but it would be useless.
     if (!next || (hasRows(draft) && !hasRows(next))) break
     draft = next
   }
@@ -91,7 +92,7 @@ function draftSensor(
 ): Draft {
   const { clock, quality } = survey
   const { timestamp } = clock
-  // Without a batch, the collector would take a list for one reading as soon as a selector matches in it.
+  // A message that is a list needs `batch: .` once selectors are used, or the collector reads it as one reading.
   const isList =
     separation.splits.size > 0 && survey.readings.some(({ entry }) => Array.isArray(entry.envelope))
   const batch = survey.batch ?? (isList ? '.' : undefined)
@@ -147,7 +148,7 @@ function draftSensor(
   return { proposed, mixes, layout, fields, observations, separation }
 }
 
-/** Whether a flag's value names the field with this path. */
+/** Whether `text`, the value of an option such as `--ignore`, names the field with this path. */
 const namesPath = (text: string | undefined, path: string): boolean =>
   text !== undefined && (text === path || toLooseName(text) === toLooseName(shorten(path)))
 
@@ -158,7 +159,7 @@ function selectProperties(
   ignore: readonly string[],
 ): (path: string, level: string | undefined) => boolean {
   const keys = new Set([device, ...[...splits.values()].flat()])
-  // `--ignore` must still find a field that has turned out to be a device, a series or a flag.
+  // Keep the device, series and quality fields that `--ignore` names, so that the option still finds its column.
   const ignored = [...keys, ...quality.paths].filter((path) =>
     ignore.some((text) => namesPath(text, path ?? '')),
   )
@@ -179,7 +180,7 @@ function checkFields(
     throw new Error(`--label ${label}: init has not heard it; ${formatRemarks([unborn], 'warning').join()}`)
 }
 
-/** Returns the label or all inputs if they have no good value. A machine that is off is no reason to refuse. */
+/** Returns the label, or all inputs, if only bad values arrived for them, as when the machine is off. */
 function listStarved(
   fields: ProposedSensor['fields'],
   values: readonly ReplayedValue[],
@@ -288,7 +289,7 @@ function replay(
     intake.closeDueSteps(Infinity)
     return intake.skipped
   })
-  // A collector would have asked for the births, and the survey counts these messages.
+  // Omit unknownAlias: a real collector would request the missing births, and `surveyMessages` reports these already.
   return { rows, values, skipped: sumSkipped(skipped.map(({ unknownAlias: _early, ...others }) => others)) }
 }
 

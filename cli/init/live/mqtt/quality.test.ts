@@ -6,7 +6,7 @@ import { listenTo, NOW } from './testing/plant.ts'
 
 const BAD = { Code: 0x80_31_00_00, Symbol: 'BadNoCommunication' }
 const SourceTimestamp = new Date(NOW).toISOString()
-/** Returns a message with the value and the fields of its flag. */
+/** Builds a message in one gateway's format, from a value and the fields of its quality flag. */
 type Form = (value: number, flag: object) => unknown
 const ua: Form = (Value, flag) => ({ Payload: { Heat: { Value, SourceTimestamp, ...flag } } })
 const variant: Form = (Body, flag) => ({ Heat: { Value: { Body }, SourceTimestamp, ...flag } })

@@ -1,5 +1,5 @@
-// Finds the field with which senders mark bad values. Its flags are rated as those of a file are, and the sensor lists
-// the good ones wherever the collector's default would judge one of them differently.
+// Finds the field with which senders mark bad values, and rates its flags by the same rules as a file's quality column.
+// The sensor gets a list of good flags only if the collector's default list would misjudge one of them.
 import { GOOD_FLAGS, UA_STATUS, UA_UNCERTAIN } from '#edge-agent/collector/payloads/quality.ts'
 import { sumBy } from '#util/sum.ts'
 import { formatCells } from '../../columns/profile.ts'
@@ -10,22 +10,22 @@ import type { Values } from './roles.ts'
 
 export interface ProposedQuality {
   readonly setting: SensorFields['quality']
-  /** The fields that have its flags. */
+  /** The paths of the fields that hold the chosen quality flag. */
   readonly paths: readonly string[]
-  /** The fields that may be flags too. */
+  /** The paths of other fields that may be quality flags, but that the sensor does not use. */
   readonly doubted: readonly string[]
   readonly remarks: readonly Remark[]
 }
 
-/** One path with flags. */
+/** One path in the messages that may hold quality flags. */
 interface Place {
   readonly path: string
   readonly name: string
-  /** Code, Symbol or node-opcua's value, if the flag is an OPC UA object. */
+  /** If the flag is an OPC UA status object, the member that is read: `Code`, `Symbol` or node-opcua's `value`. */
   readonly part: string | undefined
   readonly texts: readonly string[]
   readonly isBesideValue: boolean
-  /** The number of values that it could rate. */
+  /** The number of measured values that this flag would apply to. */
   readonly values: number
 }
 
@@ -38,14 +38,14 @@ interface Candidate {
 }
 
 const FLAG_PATH = /^(|.*?\.)(?:(Status(?:Code)?(?!\.value)|statusCode)\.(Code|Symbol|value)|([^.]+))$/
-/** Gateways such as Kepware abbreviate the name. */
+/** Gateways such as Kepware abbreviate "quality" to `q` or `qv`. */
 const SHORT_NAME = /^qv?$/i
 const VALUE_PATH = new RegExp(`^(.*\\.|)(?:${VALUE_KEYS.join('|')})(?:\\.Body)?(?:\\.\\d+)?$`)
-/** Only a DataValue or a DataSetMessage of OPC UA has these. */
+/** Fields that identify a message as OPC UA, because only its DataValue and DataSetMessage have them. */
 const UA_FIELD = /(?:^|\.)(?:(?:Source|Server)Timestamp|DataSetWriter(?:Id|Name))$/
-/** Good codes other than 0 have at least the bit that announces further details. */
+/** The lowest good OPC UA status code other than 0. This bit says that the lower bits hold details. */
 const UA_DETAIL = 0x400
-/** The limit of quality.good. */
+/** The most entries in a sensor's `quality.good`, and the longest entry. */
 const MAX_GOOD = { flags: 16, length: 64 }
 const ASSUMED = note(
   'StatusCode',
@@ -55,7 +55,7 @@ const ASSUMED = note(
   },
 )
 
-/** `excluded` are the fields that the user has named otherwise. */
+/** Chooses the quality field. `excluded` has the fields of `--label` and `--ignore`, which cannot be chosen. */
 export function findQuality(
   context: Values,
   total: number,
@@ -68,7 +68,7 @@ export function findQuality(
   const chosen =
     candidates.find(({ verdict }) => verdict === 'flag') ??
     candidates.find(({ verdict }) => verdict === 'likely')
-  // Either of OPC UA's two names covers the other.
+  // The collector treats OPC UA's Status and StatusCode as one field, so choosing either covers both.
   const isCovered = ({ name, verdict }: Candidate): boolean =>
     name === chosen?.name ||
     (verdict === 'flag' && UA_STATUS.test(name) && UA_STATUS.test(chosen?.name ?? ''))
@@ -77,7 +77,7 @@ export function findQuality(
     [...context.keys()].some((path) => UA_FIELD.test(path)) ||
     context.get('MessageType')?.[0]?.value === 'ua-data'
   const isAssumed = !chosen && isUa && !excluded.some((name) => UA_STATUS.test(name ?? ''))
-  // A variable with the flag's name would be taken for the flag of its neighbors.
+  // If StatusCode is an ordinary variable here, use Status, or the collector would read the variable as a flag.
   const field = candidates.some(({ name }) => name === 'StatusCode') ? 'Status' : 'StatusCode'
   const listPaths = (all: readonly Candidate[]): string[] =>
     all.flatMap((each) => each.places.map(({ path }) => path))
@@ -114,7 +114,7 @@ function judge(name: string, places: readonly Place[]): Candidate {
   const { good, others, areKnown } = rate(name, [...new Set(texts)], isBesideValue)
   const isOther = new Set(others)
   const bad = texts.filter((text) => isOther.has(text)).length
-  // The collector takes any object for a bad flag, and so it must look inside if good ones are objects too.
+  // The collector treats any object as a bad flag. If good flags are objects too, point it at a member such as Code.
   const isInside =
     UA_STATUS.test(name) &&
     ((part !== undefined && good.length > 0) || places.some((place) => place.texts.includes('')))
@@ -140,7 +140,7 @@ function judge(name: string, places: readonly Place[]): Candidate {
   }
 }
 
-/** One code alone does not show its scheme, but the protocol's field does. */
+/** Rates the flags. Good OPC UA codes do not reveal their protocol, so a bad code is added to `rateFlags` as a hint. */
 function rate(name: string, texts: readonly string[], isBesideValue: boolean): ReturnType<typeof rateFlags> {
   const isUa = texts.every(
     (text) => text.endsWith('(0x0)') || (UA_STATUS.test(name) && (text === '0' || Number(text) >= UA_DETAIL)),
@@ -166,13 +166,13 @@ interface Evidence extends Pick<Candidate, 'others'> {
 }
 
 function judgeBeside(name: string, { areKnown, kept, bad }: Evidence): Candidate['verdict'] {
-  // Here true would be the bad flag.
+  // In a field such as `invalid`, true means bad, which is the reverse of the usual meaning.
   if (/invalid/i.test(name)) return 'doubt'
   if (areKnown && (kept > 0 || UA_STATUS.test(name))) return 'flag'
   return kept > bad ? 'likely' : 'doubt'
 }
 
-/** Without a value beside it, a quality may be that of a product, and a status that of the machine. */
+/** Judges a field that is not next to a value. It needs more evidence, as it may be a product's quality or a state. */
 function judgeAlone(name: string, { hasGood, others, areKnown, kept, bad }: Evidence): Candidate['verdict'] {
   if (!areKnown) return 'none'
   const isUa = others.some(

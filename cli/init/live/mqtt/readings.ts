@@ -28,7 +28,7 @@ export interface DecodedReadings {
   readonly batch: string | undefined
   /** How often something was left out, by the reason. */
   readonly omitted: Map<string, number>
-  /** The number of Sparkplug messages that needed a birth which had not come. */
+  /** The number of Sparkplug messages that were unreadable because no birth message had declared their aliases. */
   readonly early: number
 }
 
@@ -73,11 +73,11 @@ export function decodeReadings(messages: readonly ReceivedMessage[]): DecodedRea
   return { all, batch, omitted, early }
 }
 
-/** The list itself is no field of the envelope. */
+/** Returns the fields of the message around a batch of readings, without the batch itself. */
 const flattenEnvelope = ({ envelope = {} }: Entry, batch = 'metrics'): Map<string, unknown> =>
   Array.isArray(envelope) ? new Map<string, unknown>() : flatten(envelope, () => undefined, batch)
 
-/** Returns a function that lists the fields in and around an entry, and reads each entry and envelope only once. */
+/** Returns a cached function that lists the fields of an entry and of the message around it. */
 export function createFieldLister(batch: string | undefined): (entry: Entry) => ReadonlyMap<string, unknown> {
   const known = new Map<unknown, Map<string, unknown>>()
   const remember = (key: unknown, list: () => Map<string, unknown>): Map<string, unknown> => {
@@ -167,11 +167,11 @@ function findNamedValue({ content, envelope }: Entry): Map<string, unknown> | un
   return value === undefined || hasFields(value) ? undefined : new Map([[path, value]])
 }
 
-/** Telegraf's JSON has the same names and tags as its line protocol. */
+/** Whether the entry is Influx line protocol or Telegraf's JSON, which decode to the same structure. */
 export const isInflux = ({ content }: Entry): boolean =>
   hasFields(getField(content, 'fields')) && hasFields(getField(content, 'tags'))
 
-/** SenML and Sparkplug B have only values with names, and no other fields. */
+/** Whether the entry is SenML or Sparkplug B. These have only named values, without fields such as tags. */
 export const hasOnlyValues = (entry: Entry): boolean => entry.getOrigin !== undefined && !isInflux(entry)
 
 /** A line of Influx has each field under two paths. */
@@ -200,7 +200,7 @@ function flatten(content: unknown, omit: (reason: string) => void, except?: stri
   return fields
 }
 
-/** OPC UA may write a good status in this way. */
+/** Whether the value is `Status: {}` or `StatusCode: {}`, which means "good" in OPC UA. */
 const isEmptyStatus = (value: unknown, path: string): boolean =>
   /(?:^|\.)Status(?:Code)?$/.test(path) && hasFields(value) && Object.keys(value).length === 0
 

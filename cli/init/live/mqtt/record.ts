@@ -23,7 +23,7 @@ export interface Recording {
 const TIMEOUT_MS = 10_000
 const MAX_RECORDED = { bytes: 16 * 1024 ** 2, messages: 50_000 }
 
-/** Asks each edge node at most once, because a rebirth is a burst of messages for all hosts. */
+/** Asks each Sparkplug edge node for a rebirth at most once, because all subscribers get the burst that follows. */
 class RebirthRequester {
   readonly topics = new Set<string>()
   readonly #births = new BirthTracker()
@@ -42,7 +42,7 @@ class RebirthRequester {
   request(topic: string | undefined): void {
     if (topic === undefined || this.topics.has(topic)) return
     this.topics.add(topic)
-    // A request that fails shows in the missing birth.
+    // Errors are ignored here. If the request fails, init later warns that the birth is missing.
     this.#client.publish(topic, Buffer.from(encodeRebirthRequest(this.#now())), { qos: 0 }, () => undefined)
   }
 }
@@ -76,7 +76,7 @@ export async function record(
   // A lost connection shows in `connected`.
   client.on('error', () => undefined)
   client.on('message', (topic, payload, { retain }) => {
-    // The broker returns init's own requests.
+    // Skip init's own rebirth requests, which the broker echoes to this subscription.
     if (rebirths?.topics.has(topic)) return
     if (payload.length > MAX_BYTES) counts.tooLarge += 1
     if (payload.length > MAX_BYTES || isFull()) return

@@ -1,4 +1,4 @@
-// Finds the fields of the messages that have their time.
+// Finds the fields that hold the timestamps of the messages.
 import { TimestampReader } from '#edge-agent/collector/payloads/timestamps.ts'
 import { MAX_CLOCK_SKEW_MS } from '#edge-agent/collector/intake/row-builder.ts'
 import { formatDuration } from '#util/text/duration.ts'

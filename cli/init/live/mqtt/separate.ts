@@ -1,4 +1,5 @@
-// Chooses how to keep mixed series apart: as devices if each has the label, and otherwise as properties.
+// Chooses how to separate series that one property would mix, such as the temperatures of two lines. They become
+// devices if each has its own label, and otherwise separate properties.
 import { findFields } from '#edge-agent/collector/payloads/fields.ts'
 import { formatCells } from '../../columns/profile.ts'
 import { formatRemarks, note, type Remark, warn } from '../../decisions.ts'
@@ -13,9 +14,9 @@ import type { Survey } from './survey.ts'
 export interface Separation {
   /** The fields that were tried as the device. The last one applies. */
   readonly devices: readonly string[]
-  /** By the source of a property: the fields whose values each get a property of their own. */
+  /** Maps a property's source path to the fields that split it. Each value of those fields gets its own property. */
   readonly splits: ReadonlyMap<string, readonly string[]>
-  /** The sources of the properties that cannot be separated. */
+  /** The source paths of the properties that the sensor omits, mostly because their series cannot be separated. */
   readonly leftOut: readonly string[]
   readonly remarks: readonly Remark[]
 }
@@ -30,7 +31,7 @@ export interface Attempt {
 export const UNSEPARATED: Separation = { devices: [], splits: new Map(), leftOut: [], remarks: [] }
 const MAX_PATH_LENGTH = 256
 
-/** Returns the path that selects the value only in readings with the same values of `keys`, if there is one. */
+/** Returns a path such as `[line=a].heat` that selects this reading's series, or undefined if no path can. */
 export function selectSeries(
   { entry, context }: DecodedReading,
   path: string,
@@ -43,7 +44,7 @@ export function selectSeries(
     : undefined
 }
 
-/** Returns undefined if nothing separates any of the mixes. */
+/** Returns the next separation to try, which resolves one of the mixes, or undefined if none can be resolved. */
 export function separate(
   mixes: readonly Mix[],
   attempt: Attempt,
@@ -76,7 +77,7 @@ export function separate(
     return { ...UNSEPARATED, devices: [...separation.devices, device.key], remarks: [remark] }
   }
   const others = mixes.filter((mix) => !hasLabel(mix))
-  // A measurement's name, or else the shortest text, gives the most readable names.
+  // The field's values become part of property names, so prefer a measurement's name, and then the shortest text.
   const rank = ({ kind, texts }: Mix): number =>
     kind === 'name' ? 0 : kind === 'integer' ? MAX_PATH_LENGTH : ([...texts][0]?.length ?? 0)
   const split = others.toSorted((one, other) => rank(one) - rank(other)).find((mix) => canSplit(mix, attempt))
@@ -116,7 +117,7 @@ function withSplit(mix: Mix, { fields, observations, separation }: Attempt): Sep
   const bySource = Map.groupBy(observations, ({ source }) => source)
   const mixed = listMixed(mix, fields)
   for (const { source } of mixed) splits.set(source, [...(separation.splits.get(source) ?? []), mix.key])
-  // A word such as the unit would become one constant for each series.
+  // Leave out text fields that are constant within each series, such as a unit. They would carry no information.
   const words = mixed.flatMap(({ property, source }) =>
     property.values &&
     source !== mix.key &&

@@ -1,5 +1,5 @@
-// Finds the cells in which the collector would mix several series. A cell takes the values of one property and device,
-// whether a step averages them, one overwrites the other, or they alternate from row to row.
+// Finds properties in which the collector would mix several series for one device, such as the temperatures of two
+// lines. Mixed values are averaged within a step, overwrite each other, or alternate from row to row.
 import { SWITCH_WORDS } from '#data-readers/readings/rules.ts'
 import type { Entry, TakenValue } from '#edge-agent/collector/payloads/decoder.ts'
 import { isNumber } from '#edge-agent/collector/payloads/fields.ts'
@@ -14,7 +14,7 @@ export interface ReplayedValue extends TakenValue {
   readonly message: ReceivedMessage
 }
 
-/** In the order in which they are tried as the device. A name is that of a measurement, a record or a sender. */
+/** The kinds of fields that can separate series, best first. `name` is an Influx, SenML or Sparkplug B name. */
 const KEY_KINDS = ['tag', 'text', 'name', 'integer', 'level', 'number'] as const
 type KeyKind = (typeof KEY_KINDS)[number]
 
@@ -25,9 +25,9 @@ export interface Mix {
   readonly texts: Set<string>
   /** The indexes of the mixed properties. */
   readonly places: Set<number>
-  /** Otherwise the field may also be a state. */
+  /** False if the field may just be a state of one machine, such as its mode. */
   readonly isSure: boolean
-  /** Set if the texts come at no steady rate, as the states of the mixed series would. */
+  /** Set if the field's values recur at no steady rate. Such a text field may be a state, so it is tried last. */
   readonly isIrregular?: boolean
 }
 
@@ -43,11 +43,11 @@ export interface SeriesOptions {
 type Track = readonly ReplayedValue[]
 type Found = Omit<Mix, 'places' | 'texts'> & { readonly texts: readonly string[] }
 
-/** A cycle of states looks just like machines that take turns, so this name turns the verdict into a question. */
+/** Names that suggest a state. A cycle of states looks like machines that take turns, so these need more evidence. */
 const STATE_NAME = /(?:state|status|mode|phase|step|event)$/i
 const SELECTORS = /^(?:\[[^\]]*\]\.)+/
 
-/** `collisions` are the other properties that seem to have several series, although no field tells these apart. */
+/** Finds mixed series. `collisions` names further properties that seem mixed, although no field separates them. */
 export function findMixes(
   values: readonly ReplayedValue[],
   options: SeriesOptions,
@@ -62,7 +62,7 @@ export function findMixes(
   }
   const tracks = listTracks(values, options)
   for (const track of tracks) for (const found of compareNames(track, options)) add([track], found)
-  // Properties that arrive together are examined once, so that wide messages cost no more for each field.
+  // Examine properties that arrive in the same messages together, so that the work is not repeated for each one.
   const ids = new Map(values.map(({ entry }, at) => [entry, at]))
   const listFields = createFieldLister(options.batch)
   for (const same of Map.groupBy(tracks, (track) => track.map(({ entry }) => ids.get(entry)).join()).values())
@@ -80,7 +80,10 @@ export function findMixes(
   return { mixes: sorted, collisions: [...new Set(collisions)] }
 }
 
-/** Whether one message has different values for the same time, or a value's place in its instant acts as a key. */
+/**
+ * Whether a track seems to mix series: one message has different values for the same time, or values arrive in bursts
+ * in which each position follows a curve of its own.
+ */
 function collides(track: Track): boolean {
   const differs = (one: ReplayedValue, other: ReplayedValue | undefined): boolean =>
     one.message === other?.message && one.timeMs === other.timeMs && one.value !== other.value
@@ -96,7 +99,7 @@ function collides(track: Track): boolean {
   return pattern.timing === 'simultaneous' && pattern.isRegular && pattern.separatesValues
 }
 
-/** A word that all series share, such as the name of their site, loses nothing. */
+/** Groups the values by node, device and property. It skips constant texts, such as a site's name, which cannot mix. */
 function listTracks(values: readonly ReplayedValue[], { properties, isIgnored }: SeriesOptions): Track[] {
   const cells = Map.groupBy(values, ({ node, device, place }) => `${node}/${device}/${place}`)
   return [...cells.values()].filter((track) => {
@@ -115,7 +118,7 @@ function compareNames(track: Track, { properties }: SeriesOptions): Found[] {
   return units.length > 1 ? [{ key: 'u', kind: 'name', texts: units, isSure: true }] : []
 }
 
-/** In Sparkplug B, a level has the type of the message. */
+/** Finds topic levels that vary within a track. Sparkplug B topics are skipped, as they vary by message type. */
 function compareLevels(track: Track): Found[] {
   const topics = [...new Set(track.map(({ message }) => message.topic))]
     .filter((topic) => !isSparkplugTopic(topic))
@@ -159,7 +162,7 @@ function compareFields(
       timing,
       columns.flatMap(({ path, numbers }) => (numbers && path !== key ? [numbers] : [])),
     )
-    // A value cannot tell its own series apart, unless it is a name that comes together with other names.
+    // A field cannot separate the series of its own property, unless several of its values arrive at the same time.
     if (columns.every(({ path }) => path === key) && pattern.timing !== 'simultaneous') return []
     const isState = STATE_NAME.test(key) || distinct.every((text) => SWITCH_WORDS.has(text.toLowerCase()))
     const isSure = decide(pattern, kind, isState)
@@ -173,14 +176,14 @@ function classify(key: string, all: readonly unknown[], hasTags: boolean): KeyKi
   if (size < 2) return undefined
   if (hasTags && (key === 'name' || key.startsWith('tags.'))) return key === 'name' ? 'name' : 'tag'
   if (2 * size > all.length) return undefined
-  // Line protocol and some gateways send measurements as texts.
+  // Check the digits, not the type, because some gateways and the line protocol deliver numbers as strings.
   if (all.every((value) => /^\d+$/.test(String(value)))) return 'integer'
   return all.some((value) => typeof value === 'string' && value.trim() !== '' && !isNumber(value.trim()))
     ? 'text'
     : 'number'
 }
 
-/** Returns whether the field surely tells series apart, or undefined if it is a state or a measurement. */
+/** Returns true if the field surely separates series, false if it may, and undefined for a state or measurement. */
 function decide(pattern: Pattern, kind: KeyKind, isStateName: boolean): boolean | undefined {
   const { timing, isRegular } = pattern
   const isSimultaneous = timing === 'simultaneous'
@@ -190,10 +193,10 @@ function decide(pattern: Pattern, kind: KeyKind, isStateName: boolean): boolean 
   return kind === 'tag' ? timing !== 'successive' : decideText(pattern)
 }
 
-/** A fraction is never sure, because a measurement that has not changed yet would be taken for a key. */
+/** Like `decide`, for numbers. Only integers can give true, because a fraction may be a slowly changing measurement. */
 function decideNumber(pattern: Pattern, kind: KeyKind): boolean | undefined {
   const { timing, isRegular, hasOneRhythm } = pattern
-  // The measurements of one sender change at random too, but its messages keep their rhythm.
+  // A number that changes at random is a key only if the messages are irregular too. One sender's would be steady.
   const mayBeKey = isRegular || (timing === 'irregular' && !hasOneRhythm)
   return mayBeKey && pattern.separatesValues ? kind === 'integer' && timing === 'simultaneous' : undefined
 }

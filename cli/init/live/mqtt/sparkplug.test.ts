@@ -12,7 +12,7 @@ const send = (to: string, ...metrics: UMetric[]): Published => [
   sparkplugPayload(metrics),
 ]
 const byAlias = ({ name: _name, ...metric }: UMetric): UMetric => metric
-/** Only its birth has Worn. */
+/** A device that sends the metric Worn only in its birth message. */
 const born: Plant = (tick) => [
   tick === 0 ? send('DBIRTH/gw/press', HEAT, WORN) : send('DDATA/gw/press', byAlias(HEAT)),
 ]

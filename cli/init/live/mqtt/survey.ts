@@ -1,4 +1,4 @@
-// Finds what is true of recorded messages whichever field names the device: their readings, times and quality flags.
+// Analyzes recorded messages before a device field is chosen: decodes the readings, and finds times and quality flags.
 import { isSparkplugTopic } from '#edge-agent/collector/payloads/sparkplug.ts'
 import { matchesFilter } from '#edge-agent/collector/topic.ts'
 import { formatClauses } from '#util/text/shorten.ts'
@@ -14,16 +14,16 @@ import type { Recording } from './record.ts'
 import { type Clock, findClock, groupByPath, type Values } from './roles.ts'
 
 export interface Survey extends Omit<Traffic, 'group' | 'label'> {
-  /** Also those without a number, and those of other topics. */
+  /** Unlike `readings`, this includes those without a number and those whose topic does not match `expanded`. */
   readonly all: readonly DecodedReading[]
-  /** The topic's levels, without #. */
+  /** The topic's levels. Except in Sparkplug B, a trailing # is expanded to single levels. */
   readonly expanded: readonly string[]
   readonly batch: string | undefined
   readonly clock: Clock
   readonly quality: ProposedQuality
-  /** Set if Sparkplug births are missing. It is also among the remarks. */
+  /** The warning about missing Sparkplug birth messages, if any. `remarks` includes it too. */
   readonly unborn: Remark | undefined
-  /** Why no sensor can be proposed, if none can. */
+  /** The error message to use if the messages turn out to have no usable field. */
   readonly silence: string
   readonly remarks: readonly Remark[]
 }
@@ -106,7 +106,7 @@ function areUnnamed(paths: ReadonlySet<string>, context: Values): boolean {
   return numeric.length > 0 && numeric.every(isValuePath)
 }
 
-/** `heard` counts the messages and the problems. */
+/** Explains why no number was received. `heard` is the number of messages plus the number of problems. */
 function explainSilence(topic: string, heard: number): string {
   if (heard > 0) return `no message on ${topic} has a number that a collector can read`
   const quiet = isSparkplugTopic(withoutShare(topic))

@@ -30,7 +30,7 @@ export interface Shape {
 export interface VerdictView {
   title: string
   sentence: string
-  /** The sentences that follow. */
+  /** The rest of the verdict's text, after `sentence`. */
   further: string
   caption: string
   scores: { kind: string; label: string; value: string; note: string }[]
@@ -44,7 +44,7 @@ export interface VerdictView {
 export function createVerdictView(verdict: FederationVerdict): VerdictView {
   const { sentences, caption, columns, rows, nextSteps, notes } = describeVerdict(verdict)
   const { nodes, own } = verdict.seeds ?? verdict
-  // The large figures are those of the first sentence.
+  // Highlight the scores that the first sentence quotes: those on the nodes' own data, if there are any.
   const isOwn = own?.overAlone !== undefined
   const lead = rows.length - (isOwn ? 2 : 1)
   const lines = rows.map((row) => row.scores)

@@ -1,4 +1,4 @@
-// Finds the problems of a running campaign that have no reason in its conditions.
+// Finds the problems of a running campaign that its status conditions do not report.
 import { findCondition } from '#crds/common/find-condition.ts'
 import { isPauseReason } from '#crds/federated-round/participants.ts'
 import { critical } from '#crds/problems/advice.ts'

@@ -75,7 +75,7 @@ export function diagnoseCampaign(campaign: Campaign, context: Context, successor
   const warnings = listConditionProblems(campaign).filter(({ type }) => !STATE_TYPES.includes(type))
   const isCurrent = outcome.type === 'Complete' && !isSuperseded && !isOld
   const symptoms = [
-    // An edit is news, however long ago the campaign ended.
+    // Old warnings become Info. EditIgnored does not, because the edit may be recent although the campaign is old.
     ...[...warnings, ...doubts].map((each) =>
       isCurrent || each.reason === 'EditIgnored' ? each : withSeverity(each, 'Info'),
     ),

@@ -1,4 +1,4 @@
-// Turns the problem nodes of a status into one problem per reason.
+// Groups the failing nodes that a status lists by their reason, and returns one problem for each reason.
 import { countOf } from '#util/text/count.ts'
 import { type Advice, warning } from '#crds/problems/advice.ts'
 import { atSite } from '#crds/problems/nodes/reasons.ts'

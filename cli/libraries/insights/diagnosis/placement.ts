@@ -16,20 +16,20 @@ export function hasDefaultAffinity(spec: SystemPod['spec'], operator: 'Exists' |
   return others.length === 0 && only?.key === EDGE_LABEL && only.operator === operator
 }
 
-/** Returns undefined unless the pod avoids edge nodes, and all nodes are known to be edge nodes. */
+/** Returns advice if the pod cannot be scheduled because it avoids edge nodes and every node is an edge node. */
 export function adviseCloudNode(
   pod: SystemPod,
   { hasCloudNode, pinnedVolume }: SystemState,
 ): Step | undefined {
   if (hasCloudNode !== false || !isUnschedulable(pod) || !hasDefaultAffinity(pod.spec, 'DoesNotExist'))
     return undefined
-  // The hub can run only on the node of its volume.
+  // If the hub's volume is tied to a node, that is the node to unlabel.
   const unlabel = fillCommand(`kubectl label node {node} ${EDGE_LABEL}-`, { node: pinnedVolume?.node })
   return {
     next:
       `Every node has the label ${EDGE_LABEL}, but by default the operator and the hub run only on nodes without it. ` +
       `With several nodes, run \`${unlabel}\`. On a cluster of one node, upgrade the release with ` +
-      // A StatefulSet does not update a pod that has never been Ready.
+      // The user must delete the pod, because a StatefulSet does not update one that has never been Ready.
       '`--reuse-values --values charts/tributary/values-one-node.yaml` instead, and then delete the pod tributary-hub-0.',
     command: 'kubectl get nodes',
   }

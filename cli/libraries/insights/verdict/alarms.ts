@@ -1,4 +1,4 @@
-// Says what a model's predictions of a rare class are worth, because a good score can hide that most are false. Pure.
+// Reports how many cases of a rare class a model finds, and its false alarms, which a good score can hide. Pure.
 import { sum, sumBy } from '#util/sum.ts'
 import type { Explanation } from './explanation.ts'
 import { SAMPLES } from './format.ts'
@@ -21,7 +21,7 @@ export function findAlarms(confusion: Explanation['confusion'] = []): Alarms | u
   }
 }
 
-/** Under `privacy`, only the test set has a confusion matrix. */
+/** Uses the campaign's own counts, or else the test set's. Under `privacy`, only the latter exist. */
 export function describeAlarms(verdict: ShownVerdict): string[] {
   const { alarms: own, explanation, scoredOn, seeds, weights } = verdict
   const counts = own ?? findAlarms(explanation?.confusion)

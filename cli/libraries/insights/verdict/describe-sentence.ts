@@ -91,7 +91,7 @@ function nameBaseline(verdict: ShownVerdict, { baseline }: Scores): string {
   return `the baseline (${describeBaseline(verdict)}, ${formatScore(verdict, baseline)})`
 }
 
-/** A participant asks about its own data. A lone model is bound to lose on a test set with the cases of other nodes. */
+/** Puts the nodes' own data first. A test set has other nodes' cases too, so it favors the federated model. */
 function describeComparison(verdict: ShownVerdict): string[] {
   const { scoredOn, overall, own } = verdict
   if (scoredOn !== 'TestSet') return [describeOwnData(verdict, overall)]
@@ -107,8 +107,8 @@ function describeScores(verdict: ShownVerdict, { federated, alone }: Scores): st
 }
 
 /**
- * A model that does not beat the baseline is of no use, so that fact comes before any praise. The scores come before the
- * exceptions, so that nobody takes them for those of a named node.
+ * Says whether federating helped on the nodes' own data. If the model does not beat the baseline, that comes first. The
+ * overall scores come before the nodes that are exceptions, so that nobody reads them as the scores of those nodes.
  */
 function describeOwnData(verdict: ShownVerdict, pooled: Scores): string {
   const effect = findEffect(pooled.overAlone, verdict) ?? 'Unknown'
@@ -131,7 +131,7 @@ function listExceptions(verdict: ShownVerdict, overall?: Effect): string {
     .join(' and ')
 }
 
-/** Under `privacy`, a stored verdict has no scores on the nodes' data. One of 0.5.0 has only those of single nodes. */
+/** For a verdict without pooled scores. Release 0.5.0 stored only scores per node, and `privacy` stores neither. */
 function describeUnpooled(verdict: ShownVerdict): string {
   if (!hasOwnScores(verdict))
     return "these results do not show whether federating helped on the nodes' own data"
@@ -146,7 +146,7 @@ function describeTestSet(verdict: ShownVerdict): string {
   return `on the test set, which can include conditions that a node never saw, the federated model is ${warning}${effect} a node's own: ${describeScores(verdict, overall)}${describeMean(verdict)}`
 }
 
-/** Held-out samples come only from the nodes that also trained alone, and that have enough of them. */
+/** Counts the nodes in the pooled scores: those that trained alone and held out enough samples. Undefined if all. */
 function countCompared(verdict: ShownVerdict): Coverage {
   const { scoredOn, nodes, omittedNodes = 0 } = verdict
   const compared = nodes.filter(

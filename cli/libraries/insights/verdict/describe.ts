@@ -11,19 +11,19 @@ export type ColumnKey = keyof ReturnType<typeof formatCells>
 
 export interface VerdictText {
   readonly sentence: string
-  /** The parts of `sentence`. The first is the answer. */
+  /** `sentence`, split into single sentences. The first has the main result. */
   readonly sentences: readonly string[]
   /** Names the metric and the samples. */
   readonly caption: string
   /** Columns without any value are omitted. The first holds names, and the others are best aligned right. */
   readonly columns: readonly { readonly key: ColumnKey; readonly title: string }[]
-  /** The nodes, then their overall scores, then those on a test set. A cell without a value is empty. */
+  /** A row for each node, one for all nodes together, and one for a test set. A cell without a value is empty. */
   readonly rows: readonly {
     readonly cells: Record<ColumnKey, string>
     readonly effect: Effect | undefined
     readonly scores: Scores
   }[]
-  /** For a node that may be better off alone, and for samples that the model has not learned. */
+  /** Advice on nodes that may be better off alone, and on held-out samples that the model never trained on. */
   readonly nextSteps: readonly string[]
   /** How to read the table, and what it leaves out. */
   readonly notes: readonly string[]
@@ -180,7 +180,7 @@ function describeHeldOut({ heldOut }: ShownVerdict): string | undefined {
     return `Only ${share} are held out, so scores on them can be far off. Judge a refit by its first campaign, or by a test set.`
   if (!heldOut.isNewest) return undefined
   const newest = `the newest ${share} (without times, the last), which were held out`
-  // A Rows guarantee holds out a fixed number, which is a smaller share of a large node.
+  // "Up to", because a Rows guarantee holds out a fixed number of samples, which is a smaller share of a large node.
   if (!heldOut.canRefit) return `The model has not learned up to ${newest}.`
   return `The model has not learned ${newest}. Next: train on them too, with \`tributary simulate --refit\` or \`tributary refit\`.`
 }

@@ -44,7 +44,7 @@ export function summarizeCampaign(
 const getSpec = ({ campaign, record }: CampaignSource): Spec =>
   campaign?.spec ?? record?.spec.campaign.spec ?? {}
 
-/** Belongs in every verdict of the campaign, whichever samples that is scored on. */
+/** Returns the fields that every verdict of the campaign has, whether scored on held-out samples or a test set. */
 export function summarizeContext(
   source: CampaignSource,
 ): Pick<FederationVerdict, 'evaluators' | 'alarms' | 'heldOut'> {
@@ -53,7 +53,10 @@ export function summarizeContext(
   return { ...summarizeEvaluators(source), ...(alarms && { alarms }), ...(heldOut && { heldOut }) }
 }
 
-/** A retraining trains on its newest samples whatever its split, and a record does not say whether it was one. */
+/**
+ * Says which samples the model never trained on. Returns undefined for a retraining, which trains on the newest samples
+ * too, and if only the campaign's record is left, which does not say whether it was a retraining.
+ */
 function summarizeSplit({ campaign }: CampaignSource): FederationVerdict['heldOut'] {
   if (campaign?.status?.phase !== 'Completed') return undefined
   const { spec, status, metadata } = campaign

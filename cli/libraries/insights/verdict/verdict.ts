@@ -57,7 +57,7 @@ const Seeds = z.object({
 })
 export type Seeds = z.output<typeof Seeds>
 
-/** An alarm is a prediction of the rarest class. `found` counts the right ones. */
+/** For the rarest class: its true `cases`, the `alarms` that predict it, and the correct alarms in `found`. */
 const Alarms = z.object({ name: z.string(), cases: count, alarms: count, found: count })
 export type Alarms = z.output<typeof Alarms>
 
@@ -97,7 +97,7 @@ export const FederationVerdict = z.object({
   /** The nodes behind a result that the campaign itself measured, unless they are all. */
   coverage: Coverage,
   overall: Scores,
-  /** If `overall` is on the test set: the scores on the pooled held-out samples, each with its own node's model. */
+  /** The scores on all nodes' held-out samples together. Set only if `overall` is on the test set instead. */
   own: Scores.optional(),
   /** Set if a class is rare among the campaign's held-out samples. */
   alarms: Alarms.optional(),

@@ -35,7 +35,7 @@ export interface MaskingParts extends WithCryptography {
   readonly report: (message?: ParticipantMessage) => Promise<void>
 }
 
-/** A virtual device never restarts, so its record stays in memory. */
+/** Keeps the masking session in memory instead of on disk, because a virtual device never restarts. */
 class SimulatedStore extends SessionStore {
   readonly #parts: MaskingParts
   #record: MaskingRecord = { unmaskedRound: 0, session: undefined }
@@ -51,7 +51,7 @@ class SimulatedStore extends SessionStore {
 
   override save(session: Session): Promise<void> {
     const { round } = session.update
-    // The masks cancel, so the rounding is the only randomness that reaches the result.
+    // Derive the rounding seed, so that runs repeat exactly. The other secrets only make masks, which cancel out.
     const roundingSeed = this.#parts.secrets.derive('rounding', this.#parts.node, round).toString('base64url')
     this.#record = {
       unmaskedRound: Math.max(this.#record.unmaskedRound, session.survivors ? round : 0),

@@ -52,7 +52,7 @@ export interface RunPlan {
   /** Absent for a Statistics task, like `modelBytes`. */
   readonly model?: Manifest<EdgeModelSpec>
   readonly modelBytes?: Uint8Array
-  /** Whether `modelBytes` are a campaign's result, which has its scales. */
+  /** Whether `modelBytes` come from an earlier campaign. The model then has its scales, and needs no survey. */
   readonly isTrained?: boolean
   /** The pool evaluates the test set. It is needed here to rate anomaly scores and to handle a mismatch. */
   readonly test?: TestSet | undefined
@@ -78,7 +78,7 @@ export interface RunPlan {
   readonly onWarning?: ((warning: string) => void) | undefined
   /** Whether the result includes the model that the campaign would publish. */
   readonly buildsModel?: boolean | undefined
-  /** Tests pass the real one, to show that skipping it changes no result. */
+  /** Defaults to SKIPPED_CRYPTOGRAPHY. Tests pass the real cryptography, to show that the results are the same. */
   readonly cryptography?: Cryptography | undefined
   readonly signal: AbortSignal
 }

@@ -118,7 +118,7 @@ function gateStages(stages: HubStages, gate: Latch): Stages {
 function createHubClient(campaigns: Campaigns, ledger: NodeLedger, clock: Clock): HubClient {
   const noModels = (): Promise<never> => Promise.reject(new Error('simulations have no model registry'))
   let published: { readonly round: number; readonly version: number } | undefined
-  // The operator sends a round's plan again in each of its reconciles.
+  // Cache the validation, because the operator sends the same plan again in every reconcile of a round.
   const validate = memoizeText((plan) => validateCampaignPlan(JSON.parse(plan) as CampaignPlan))
   return {
     applyModel: noModels,

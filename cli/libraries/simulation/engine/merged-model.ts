@@ -59,7 +59,8 @@ async function evaluateOnTestSet(
 ): Promise<TestResult | undefined> {
   const campaign = hub.campaign()
   if (!campaign?.start) return undefined
-  // The minimum protects the devices' data. The test set is the user's own, and it must not set a threshold or weights.
+  // The test set is the user's own data, so it needs no minimumSamples for privacy. It must not influence the model, so
+  // it sets no anomaly threshold and no class weights.
   const evaluation = {
     ...readEvaluationSettings(campaign.plan.training.local.evaluation),
     minimumSamples: 0,

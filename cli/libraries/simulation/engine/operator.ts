@@ -100,7 +100,7 @@ export class SimulatedOperator {
     return listObjects(this.#parts.store, pods).map(this.#toRunning)
   }
 
-  /** The operator certifies each object once, so an unchanged pod must remain the same object. */
+  /** Memoized, because the operator caches a pod's certificate by object identity, and would sign a copy again. */
   readonly #toRunning = memoize((pod: Pod): Pod => ({
     ...pod,
     spec: { ...pod.spec, containers: pod.spec?.containers ?? [], nodeName: toPodView(pod).node },

@@ -81,7 +81,7 @@ export async function submitMaskedUpdate(
   try {
     assertMaskedAcceptable(target, group, announced)
     await makeDirectory(target.directory)
-    // A device that is asked for the file again writes it again.
+    // Moving the file is safe, because the device writes it anew if it has to upload again.
     await rename(path, updateFilePath(target.directory, digest))
     await acceptMasked(target, group, announced, clock.now())
   } catch (error) {

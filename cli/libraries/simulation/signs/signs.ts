@@ -22,7 +22,7 @@ const MAX_ROWS = 2000
 const MIN_ROWS = 20
 /** Time and memory grow with the cells, so a table with more than 25 columns is judged by fewer rows. */
 const MAX_CELLS = 50_000
-/** With fewer rows, a marker in 1 % of them would be missed. */
+/** Even a wide table gets this many rows, so that a placeholder such as -999 in 1 % of them is still found. */
 const MIN_WIDE_ROWS = 500
 
 /** Keeps only a few rows of each node, so that one table at a time is in memory. */
@@ -68,7 +68,7 @@ export class Signs {
       )
   }
 
-  /** Says what the table's width kept the signs from looking at. That is no sign itself. */
+  /** Returns a note if fewer rows were examined because the table is wide. It is not a sign of wrong data. */
   listNotes(): string[] {
     return this.#limitNote === undefined ? [] : [this.#limitNote]
   }
@@ -126,7 +126,7 @@ export class Signs {
     const { labels, inputs: byTitle } = this.#examples
     for (const { title, get } of inputs) {
       const values = byTitle.get(title) ?? []
-      // An earlier node may have lacked the column.
+      // Write by index to stay aligned with `labels`, because an earlier node may have lacked this column.
       for (const [at, row] of kept.entries()) values[labels.length + at] = get(row)
       byTitle.set(title, values)
     }

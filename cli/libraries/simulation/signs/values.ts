@@ -41,14 +41,14 @@ export function findMarkers(sorted: Float32Array): number[] {
   })
 }
 
-/** Copies nothing, because this runs for both ends of every column. */
+/** Drops every copy of `end`, the lowest or highest value. It returns a view, because it runs for every column. */
 function withoutEnd(sorted: Float32Array, end: number): Float32Array {
   return end === sorted[0]
     ? sorted.subarray(sorted.lastIndexOf(end) + 1)
     : sorted.subarray(0, sorted.indexOf(end))
 }
 
-/** Stops counting above MAX_LEVELS. */
+/** Counts the distinct values, but stops once there are more than MAX_LEVELS. */
 function countLevels(sorted: Float32Array): number {
   let levels = 0
   for (let at = 0; at < sorted.length && levels <= MAX_LEVELS; at++)

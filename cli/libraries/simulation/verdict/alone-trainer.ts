@@ -152,7 +152,7 @@ export class AloneTrainer {
     const { files, test, spec, measuredWeights } = this.#settings
     const model = await readFile(files.model)
     const engine = await ENGINES[getCampaignType(spec).name as ComparedType](this.#settings, model)
-    // As in the published version, so that the figures have the probabilities of `tributary predict`.
+    // Add the class weights as the published version has them, so that probabilities match `tributary predict`.
     const base = descriptionIn(model)
     const training = {
       trained: engine.classWeights,

@@ -1,4 +1,4 @@
-// Trains a node's rounds alone, and chooses the one that it keeps.
+// Trains a model on one node's data alone, for comparison with the federated model, and chooses its best round.
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getBestMetric } from '#crds/federated-round/spec-access.ts'
 import { applySplit } from '#data-readers/sample-set.ts'
@@ -9,7 +9,7 @@ import type { AloneEngine, AloneRound, Learner } from './alone-engine.ts'
 import { listSubsets } from './jackknife.ts'
 import { evaluateSamples, type EvaluationContext, type ScoredSamples } from './scored-samples.ts'
 
-/** With more folds, each choice would rest on a few more samples, but every round would cost more. */
+/** The folds for cross-validating the choice of the best round. More would use a few more samples, but cost time. */
 const FOLDS = 4
 
 interface AlonePlan extends Pick<AloneEngine, 'patience'> {
@@ -21,7 +21,7 @@ interface AlonePlan extends Pick<AloneEngine, 'patience'> {
 
 interface Trained {
   readonly parameters: Float32Array
-  /** For the node's held-out samples: each block gets the round that is best on the other folds. */
+  /** Returns the model for scoring a block of held-out samples: the best round as judged without that block's fold. */
   readonly byBlock: (block: number) => Float32Array
   readonly warnings: string[]
   /** The number of rounds that the node trained. */
@@ -31,8 +31,8 @@ interface Trained {
 type Best = { parameters: Float32Array; value: number; round: number } | undefined
 
 /**
- * If the campaign's held-out samples decide which round it ends with, the node keeps its best round too. A few samples
- * would flatter the round that they have chosen themselves, and that bias would add up over the nodes.
+ * Trains alone. If the campaign keeps its best round or stops early, the node keeps its best round too. Scoring that
+ * round on the samples that chose it would be too optimistic, so `byBlock` cross-validates the choice.
  */
 export async function trainRounds(
   { node, spec, rounds, heldOut, patience = Infinity }: AlonePlan,
@@ -43,7 +43,7 @@ export async function trainRounds(
   const metric = getBestMetric(spec)
   const score = createScorer(heldOut, metric, context)
   let parameters = initial
-  /** On all folds, and then without each of them. */
+  /** The best round so far: at index 0 judged on all folds, and at index 1 + i judged without fold i. */
   let bests: Best[] = []
   const finish = (count: number, ...warnings: string[]): Trained => {
     const kept = bests[0]?.parameters ?? parameters
@@ -72,7 +72,7 @@ export async function trainRounds(
   return finish(rounds.length)
 }
 
-/** The function returns the metric on all folds, and then without each of them. */
+/** Returns a function that scores a model: first on all folds together, and then with each fold left out in turn. */
 function createScorer({ source, blocks }: ScoredSamples, metric: string, context: EvaluationContext) {
   const settings = { metrics: [metric], minimumSamples: 0 }
   const folds = [...Map.groupBy(blocks, (_, block) => block % FOLDS).values()].map((members) => {

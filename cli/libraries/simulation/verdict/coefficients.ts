@@ -77,7 +77,7 @@ export async function findCoefficients(
   }
 }
 
-/** Class weights shift only the intercepts. A single one is that of the second class against the first. */
+/** Undoes the shift that class weights cause in the intercepts. A lone intercept is the second class's log-odds. */
 function removeClassWeights(intercepts: readonly number[], weights: readonly number[] = []): number[] {
   const [first = 1, second = 1] = weights
   const factors = intercepts.length === 1 ? [second / first] : weights

@@ -123,7 +123,10 @@ export async function openTestSet(
   }
 }
 
-/** A random split of rows without times says that their order means nothing. Periods would only widen the intervals. */
+/**
+ * Returns the groups and time spans that make samples correlated, for the confidence intervals. Rows without times that
+ * are split at random have no meaningful order, so their spans would only widen the intervals.
+ */
 function findDependence(
   { rows, groups, spans, splitsGroups, isUntimed }: SampleTable,
   samples: Uint32Array,
@@ -146,7 +149,7 @@ export interface EvaluationContext {
   readonly samplingSeed?: number
 }
 
-/** One model for all blocks, or one for each. */
+/** The model to evaluate: the same for all blocks of samples, or a function that returns each block's model. */
 export type BlockParameters = Float32Array | ((block: number) => Float32Array)
 
 /** Returns no evaluations if the model's predictions are not finite, because a score must cover all samples. */

@@ -159,7 +159,7 @@ function scoreNodes(nodes: readonly Scored[], { metric, findBaseline, isPersonal
   }
 }
 
-/** Merging the histograms of scores for each subset would be most of an interval's cost. */
+/** Drops the score histograms unless the metric needs them, because merging them makes confidence intervals slow. */
 function keepNeeded(block: NodeEvaluation, metric: string): NodeEvaluation {
   const { statistics } = block
   if (!statistics || findMetric(metric)?.needs === 'scores') return block

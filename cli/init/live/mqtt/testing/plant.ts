@@ -13,7 +13,7 @@ export type Plant = (tick: number, timeMs: number) => readonly Published[]
 export interface Outcome extends ProposedSensor {
   readonly notes: string[]
   readonly warnings: string[]
-  /** The stored values, by DEVICE PROPERTY. */
+  /** The stored values, keyed by device and property, such as `press heat`. */
   readonly cells: Record<string, (number | null)[]>
 }
 

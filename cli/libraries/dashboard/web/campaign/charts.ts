@@ -18,7 +18,7 @@ function createLineChart(y: ChartSpec['y'], series: Series[]): ChartSpec {
 
 export function createLearningCurve(page: CampaignPage, metric: string): ChartSpec {
   const scored = listMetricPoints(page.curve, toEvaluatorMetric(metric))
-  // With the loss, this chart takes the place of the loss chart.
+  // If the chosen metric is the loss, the separate loss chart is hidden, so show the training loss here.
   const training = metric === 'loss' ? listPoints(page.curve, (point) => point.trainingLoss) : []
   const model: Series = {
     label: scored.length + training.length > 0 ? 'Held-out samples' : 'Model',

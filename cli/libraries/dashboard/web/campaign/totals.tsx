@@ -47,7 +47,7 @@ export function Totals({ page }: { page: CampaignPage }): ReactNode {
   )
 }
 
-/** A part of a whole would look like work in progress. */
+/** A completed campaign shows a plain count, because "7 of 10" after an early stop would look unfinished. */
 function Rounds({ page: { row } }: { page: CampaignPage }): ReactNode {
   const { round, rounds, phase } = row
   if (phase !== 'Completed')
