@@ -1,4 +1,4 @@
-// Operator and hub run from a bundle, as in their image. From sources, each would also hold the TypeScript loader.
+// Bundles operator and hub as in their image. Run from the sources, their memory would include the TypeScript loader.
 import { mkdirSync, mkdtempDisposableSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { checkoutFolder, stateFolder } from '#build/common/paths.ts'

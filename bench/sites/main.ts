@@ -1,6 +1,6 @@
 /*
- * Measures operator and hub with simulated sites. Each number of sites gets a new center. The rows are about the last
- * number, and their notes have the others.
+ * Measures operator and hub with simulated sites. Each count in --sites gets a new center. The report's values are for
+ * the last count, and their notes give the values for the other counts.
  * node bench/sites/main.ts [--sites 0,20,200] [--rest-seconds 60] [--out FILE] (about eight minutes)
  */
 import { parseArgs } from 'node:util'

@@ -17,7 +17,7 @@ import { SimulatedSite } from './simulated-site.ts'
 
 const NAMESPACE = 'default'
 const NAME = 'risk'
-/** The operator delays some reconciles by five seconds. They count toward the step that caused them. */
+/** The wait at the end of a step, so that its cost includes the reconciles that the operator delays by five seconds. */
 const SETTLE_MS = 10_000
 
 export type CenterFigures = Readonly<Record<'operator' | 'hub', number>>
@@ -25,7 +25,7 @@ export type CenterFigures = Readonly<Record<'operator' | 'hub', number>>
 export interface StepCost<Result> {
   readonly result: Result
   readonly cpuSeconds: CenterFigures
-  /** Resident, at the end of the step. */
+  /** Resident memory at the end of the step. */
   readonly megabytes: CenterFigures
   readonly writes: number
 }
@@ -99,7 +99,7 @@ async function joinAll(testbed: Testbed): Promise<number> {
   const { center, simulated, signal } = testbed
   const startMs = performance.now()
   for (const site of simulated) await center.client.apply(sites, site.getManifest(NAMESPACE))
-  // A site that comes before its admission backs off for a random time, which says nothing about the center.
+  // Admit all Sites first. A site that connects earlier backs off for a random time, which would distort the result.
   await waitForSites(testbed, 'a status', ({ status }) => status !== undefined)
   await Promise.all(simulated.map((site) => site.start(center, signal)))
   await waitForSites(testbed, 'a connection', (site) => findCondition(site, 'Ready')?.reason === 'Connected')
@@ -109,7 +109,7 @@ async function joinAll(testbed: Testbed): Promise<number> {
   return seconds
 }
 
-/** The first answer starts the round, so that each later one changes a running campaign. */
+/** The first site to accept starts the round, so the operator must add each later site to a running campaign. */
 async function offerCampaign(testbed: Testbed): Promise<SitesRun['campaign']['result']> {
   const { center, simulated } = testbed
   const startMs = performance.now()

@@ -145,7 +145,7 @@ function listInitFlags(dir: string): string[] {
   return [...data, '--label', 'label', '--model', 'trees']
 }
 
-/** Returns the program as users run it. On a small table, loading the sources would be much of the time. */
+/** Bundles the CLI as users get it, and returns its path. Loading the sources would distort a small table's timing. */
 async function bundlePackage(): Promise<string> {
   const dir = join(root.path, 'package')
   await ensureAddon()
