@@ -110,7 +110,7 @@ describe('the install jobs', () => {
   })
   afterAll(() => rm(folder, { recursive: true, force: true }))
 
-  /** Returns the commands between the cluster's creation and the diagnostics. Functions replace the programs. */
+  /** Returns the commands that the job runs after creating its cluster. Shell stubs only print them. */
   async function recordCommands({ cluster, arch }: Target): Promise<string[]> {
     const scripts = (install?.steps ?? [])
       .filter((step) => step.if === undefined || step.if === `matrix.cluster == '${cluster}'`)
@@ -170,7 +170,7 @@ function listBundles(arch: Architecture): string[] {
   return ['edge', 'server'].map((role) => getK3sBundleName(role, arch))
 }
 
-/** Returns a pattern for each command of the install guide, as the guide changes it for one node without a registry. */
+/** Returns a pattern for each command of the install guide, adapted to a single node without a registry. */
 function readGuideCommands(): RegExp[] {
   const inBlocks = readBlocks('install')
     .filter(({ language }) => language === 'sh')
