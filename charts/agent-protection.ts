@@ -23,7 +23,7 @@ const clientKeys = ({ forCollectors }: Part): object => ({
   items: forCollectors.map((key) => ({ key, path: key })),
 })
 
-/** Sources of a projected volume that has those keys in one directory. */
+/** Sources for a projected volume, which puts the client's keys from all configured Secrets into one directory. */
 export const clientKeySources = ifSet((part) => ({
   secret: { name: text(`agent.${part.name}.secretName`), ...clientKeys(part) },
 }))

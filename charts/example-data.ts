@@ -11,7 +11,7 @@ export interface WriterSettings {
   readonly metadata: object
   /** Path of the data on the node. */
   readonly file: string
-  /** Further fields of the pod. They replace those of the agents. */
+  /** Additional fields of the pod spec. They override the ones that are copied from the agents' values. */
   readonly pod?: object
   readonly containers?: readonly unknown[]
   readonly volumes?: readonly unknown[]
@@ -22,7 +22,7 @@ const DATA_DIR = '/example'
 export const SMALL_CONTAINER = {
   ...imageFields('edgeAgent'),
   resources: { requests: { cpu: '10m', memory: '32Mi' }, limits: { memory: '128Mi' } },
-  // Root owns the directory that the kubelet creates, whatever user the agents run as.
+  // The kubelet creates the hostPath directory as root, so allow root even if the agents run as another user.
   securityContext: { ...edge.securityContext, runAsNonRoot: false },
 }
 
@@ -30,7 +30,7 @@ export function buildWriter({ component, metadata, file, ...extra }: WriterSetti
   const writer = {
     name: 'data',
     ...SMALL_CONTAINER,
-    // With a smaller share of a busy processor, a training pod that starts later could look for the file too early.
+    // Request enough CPU that, even on a busy node, the file is written before a training pod looks for it.
     resources: { ...SMALL_CONTAINER.resources, requests: { cpu: '150m', memory: '32Mi' } },
     args: ['write-example', `--file=${DATA_DIR}/${posix.basename(file)}`, '--node=$(NODE_NAME)'],
     env: [fromPod('NODE_NAME', 'spec.nodeName')],
@@ -52,7 +52,7 @@ export function buildWriter({ component, metadata, file, ...extra }: WriterSetti
     containers: [writer, ...(extra.containers ?? [])],
     volumes: [data, ...(extra.volumes ?? [])],
   }
-  // Without a label of its own, the test's DaemonSet would adopt and delete the pod that follows the test.
+  // Without the extra label, the DaemonSet of `helm test` would adopt and delete the pod that reports the result.
   const matchLabels = { ...selectorLabels(component), [`${GROUP}/writes`]: 'example' }
   const template = {
     metadata: { labels: matchLabels, annotations: block('agent.podAnnotations') },

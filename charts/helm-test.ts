@@ -1,5 +1,6 @@
-// The hooks of `helm test`. Helm creates the three kinds, because an account that may write DeviceProfiles in this
-// namespace can read the keys. A DaemonSet writes the data and requests predictions. A pod follows both, and only reads.
+// The hooks of `helm test`. Helm creates the DeviceProfile, EdgeModel and FederatedRound, because a pod that could
+// write DeviceProfiles in this namespace could also read Tributary's keys. A DaemonSet writes the data and requests
+// predictions. A pod with read-only access watches the campaign and the DaemonSet, and reports the result.
 import { posix } from 'node:path'
 import { API_VERSION, GROUP, HELM_TEST_NAME as NAME } from '#crds/common/names.ts'
 import { CHECK_CONTAINER } from '#operator/helm-test/judge.ts'
@@ -16,7 +17,7 @@ const ON_HOST = '.Values.agent.hostNetwork'
 const NODE_AFFINITY = '(.Values.operator.affinity).nodeAffinity'
 const FILE = posix.join(posix.dirname(QUICK_START.file), 'helm-test.csv')
 const SELECTOR = blockFrom('tributary.testSelector')
-/** As in `tributary.testSelector`. This limit holds even if the fleet has grown since the last upgrade. */
+/** Same limit as in `tributary.testSelector`, which may match more nodes if some were added since the last upgrade. */
 const MAX_NODES = 4
 /** A pod that cannot pull its image fails before Helm's own timeout of five minutes. */
 const POD_DEADLINE_SECONDS = 280
@@ -116,7 +117,7 @@ const kinds = [
     ...QUICK_START.campaign,
     modelRef: { name: NAME },
     participants: { profiles: [NAME], perRound: MAX_NODES },
-    // A round waits for a node that is not connected, so that the status still names the node when the test fails.
+    // Drop the quick start's offlineSeconds: a round must wait for an offline node, so that a failed test can name it.
     completion: {},
     template: { tolerations: block('agent.tolerations'), imagePullSecrets: block('imagePullSecrets') },
   }),
@@ -146,7 +147,7 @@ const pod = {
       'helm.sh/hook-weight': '1',
       'helm.sh/hook-delete-policy': 'before-hook-creation',
       'helm.sh/hook-output-log-policy': 'hook-failed',
-      // These may keep out the sidecar of a service mesh, with which the pod would never end.
+      // The operator's annotations may disable a service mesh's sidecar, which would keep this pod running forever.
       ...fields('.Values.operator.podAnnotations'),
     },
   },
@@ -177,15 +178,15 @@ const pod = {
 }
 
 /**
- * `helm test --logs` prints the log of a pod with each hook's name, and fails if there is none. All other objects are
- * therefore one hook with the pod's name. Helm creates them in this order, so the data precedes the training pods.
+ * `helm test --logs` expects a pod named after each hook, and fails if there is none. All other objects therefore form
+ * one List with the test pod's name. Helm creates them in order, so the data precedes the training pods.
  */
 const others = {
   apiVersion: 'v1',
   kind: 'List',
   metadata: {
     name: NAME,
-    // Since 3.19, Helm also deletes a `hook-succeeded` hook when a later one fails.
+    // Helm 3.19 and later delete this `hook-succeeded` List even if the test pod, a later hook, fails.
     annotations: {
       'helm.sh/hook': 'test',
       'helm.sh/hook-delete-policy': 'before-hook-creation,hook-succeeded',
@@ -194,7 +195,7 @@ const others = {
   items: [...access, onlyIf(`and ${HAS_AGENTS} (not ${ON_HOST})`, localAgent), daemonSet, ...kinds],
 }
 
-/** The hooks need a cluster. Otherwise `helm template | kubectl apply` would create them as ordinary objects. */
+/** Renders the hooks only if Helm sees a cluster. `helm template | kubectl apply` would just create them. */
 export function helmTestTemplate(): string {
   const hooks = [others, pod].map(renderTemplate).join('---\n')
   return `{{- if include "tributary.seesCluster" . }}\n${hooks}{{- end }}\n`

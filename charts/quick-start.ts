@@ -1,4 +1,4 @@
-// Reads examples/quickstart, so that the chart writes the data where the example expects it, and tests with its parts.
+// Reads examples/quickstart, so that the chart writes the data to the example's path, and `helm test` can reuse it.
 import { readFileSync } from 'node:fs'
 import { parse } from 'yaml'
 

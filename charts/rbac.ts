@@ -119,7 +119,7 @@ const hubClusterRules: Rule[] = [
   { apiGroups: ['authentication.k8s.io'], resources: ['tokenreviews'], verbs: ['create'] },
   // The hub reads an initial model from configmap://NAME/KEY. The EdgeModel can be in any namespace.
   { apiGroups: [''], resources: ['configmaps'], verbs: ['get'] },
-  // The hub tells a collector whose node has missed the deletion of its pod that its profile is gone.
+  // A collector asks the hub whether its DeviceProfile still exists, because its node may have missed the deletion.
   { apiGroups: [GROUP], resources: [PROFILES], verbs: ['list'] },
   // Public keys of service account tokens. The hub forwards them to edge controllers, which verify tokens locally.
   { nonResourceUrLs: ['/.well-known/openid-configuration', '/openid/v1/jwks'], verbs: ['get'] },
