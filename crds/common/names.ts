@@ -32,7 +32,7 @@ export const REASON_ANNOTATION = `${GROUP}/reason`
 /** With the value "true", nodes use the split of a retraining. Copies that 0.4.0 created lack it and keep their split. */
 export const RETRAINS_ANNOTATION = `${GROUP}/retrains`
 
-/** On a FederatedRound: the campaign that it repeats on nearly all samples. Its own held-out scores are not shown. */
+/** Marks a FederatedRound as a refit, which repeats the named campaign on nearly all samples. Its scores are hidden. */
 export const REFIT_ANNOTATION = `${GROUP}/refit-of`
 
 /** On a FederatedRound: why the center runs it, for the owners of sites. */

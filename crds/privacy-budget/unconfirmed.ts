@@ -1,21 +1,25 @@
-// Explains the rounds that an account charges although they are not known to have run, and builds the correction. Pure.
+// If the hub cannot confirm how many rounds of an ended campaign ran, a budget charges all reserved rounds. Describes
+// such entries of the account, and builds the patch with which the owner can correct them. Pure.
 import { andMore } from '#util/text/shorten.ts'
 import { accountEpsilon, formatEpsilon } from './account.ts'
 import type { Account, Entry, PrivacyBudgetSpec } from './privacy-budget.ts'
 
 type Entries = Pick<Account, 'entries' | 'folded'>
 
-/** Running campaigns raise the revision with every round. This margin keeps a printed correction valid meanwhile. */
+/** A patch must raise account.revision. This margin keeps a printed patch valid while campaigns raise it too. */
 const REVISION_MARGIN = 1000
 
-/** A lower bound. Releases up to 0.5.0 stored no `knownSpent`, and `lastRound` omits only repeated merges. */
+/**
+ * Returns how many rounds are known to have run. Releases up to 0.5.0 stored no `knownSpent`, so their entries use
+ * `lastRound`, which is too low only if a round was repeated.
+ */
 export const countKnown = ({ closed, spent, knownSpent, lastRound }: Entry): number =>
   closed === 'Unconfirmed' ? Math.min(spent, knownSpent ?? lastRound) : spent
 
 export const listUnconfirmed = (account: Entries | undefined): Entry[] =>
   account?.entries.filter((entry) => countKnown(entry) < entry.spent) ?? []
 
-/** Describes the oldest such entry. The owner decides on one campaign at a time. */
+/** Describes the oldest entry with unconfirmed rounds, because the owner corrects one campaign at a time. */
 export function describeUnconfirmed(spec: PrivacyBudgetSpec, account: Entries): string | undefined {
   const [entry, ...others] = listUnconfirmed(account)
   if (!entry) return undefined

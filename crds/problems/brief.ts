@@ -4,20 +4,20 @@ import { truncateMiddle } from '#util/text/shorten.ts'
 import type { EdgeModelStatus } from '../edge-model/edge-model.ts'
 import type { ParticipantDetails, ProblemDetails } from './details.ts'
 
-/** The details of the condition or node, and parts of the object. */
+/** What a brief's text can use: the details of the condition or node, and some fields of the object. */
 export interface BriefFacts
   extends ProblemDetails, ParticipantDetails, Pick<EdgeModelStatus, 'rollout' | 'unlistedAgents'> {
   /** The type of the condition. */
   type?: string | undefined
-  /** Whether the status may omit nodes without counting them. */
+  /** Whether the status's list of nodes may be truncated, so that a count of them is only a lower bound. */
   isCutOff?: boolean
   model?: string | undefined
   dataset?: string | undefined
 }
 
 /**
- * Empty words hide the problem. Without a brief, the column shows the reason as words, unless its severity is Info.
- * The brief of a node has the placeholder {node}.
+ * A problem's text in the ATTENTION column. An empty string hides the problem. The default is the reason as words, or
+ * nothing if the severity is Info. The text for a node's problem contains the placeholder {node}.
  */
 export type Brief = string | ((facts: BriefFacts) => string)
 
@@ -29,7 +29,7 @@ export const toWords = (reason: string): string =>
     .replaceAll(/(?<=[a-z])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])/g, ' ')
     .replaceAll(/[A-Z](?=[a-z])/g, (letter) => letter.toLowerCase())
 
-/** Puts the first of `count` nodes in place of {node}. */
+/** Replaces {node} with `first`. If `count` is 3, for example, it also appends "(+2 nodes)". */
 export function nameNodes(text: string, first = '', count = 1, isCutOff = false): string {
   const more = count > 1 ? ` (+${countOf(count - 1, 'node')}${isCutOff ? ' or more' : ''})` : ''
   return text.replace('{node}', () => truncateMiddle(first, MAX_NAME_LENGTH)) + more

@@ -18,7 +18,7 @@ export interface Row {
   readonly phase?: string
   /** The severity, the meaning and the next step. A healthy state has none. */
   readonly advice?: Advice
-  /** What the ATTENTION column says, if the reason's own words would not lead to the cause. */
+  /** The text for the ATTENTION column. Set it if the default, the reason's name as words, is not helpful enough. */
   readonly brief?: Brief
   /** What the reference adds to the advice, in Markdown. */
   readonly note?: string

@@ -1,4 +1,4 @@
-// FederatedRounds with invalid settings for whom a round asks and awaits.
+// FederatedRounds with invalid settings for selecting participants and waiting for them.
 import { evaluationRound, minimalRound, type InvalidManifest } from './manifests.ts'
 import { PROTECTIONS } from './invalid-privacy.ts'
 

@@ -1,5 +1,5 @@
-// Chooses the most important matter of an object, from the same rows as its conditions and `tributary why`. Pure.
-// The text changes only with the rest of the status, and once when a gate's first counts become overdue.
+// Computes the ATTENTION column: an object's most urgent problem, from the same tables as its conditions and `why`. The
+// text depends only on the object, except that a rollout gate without data is reported after FIRST_COUNTS_MS. Pure.
 import { countOf } from '#util/text/count.ts'
 import { findCondition } from '../../common/find-condition.ts'
 import type { DeviceProfileStatus } from '../../device-profile/device-profile.ts'
@@ -16,10 +16,10 @@ import { AGENT_ADVICE, listNodeReasons, PARTICIPANT_ADVICE } from '../nodes/reas
 import { findMostUrgent, formatAttention, type Matter, toMatters, toNodeMatters } from './matters.ts'
 
 const OFFLINE_REASONS = listNodeReasons('Offline')
-/** Nodes that get requests normally report their first counts within this time after a step has begun. */
+/** After a rollout step begins, nodes that get requests normally report data for its gates within this time. */
 const FIRST_COUNTS_MS = 40_000
 
-/** Gives a problem the text of the nodes that cause it. The problem keeps its urgency. */
+/** Replaces a problem's text with that of the most urgent node problem behind it. The severity stays the same. */
 function nameCause(matter: Matter, causes: readonly Matter[]): Matter {
   return { ...matter, text: findMostUrgent(causes)?.text ?? matter.text }
 }
@@ -52,7 +52,7 @@ export function summarizeCampaign(
   const matters = problems.flatMap((problem) => {
     const own = toMatters('FederatedRound', [problem], facts)
     if (!isCausedByNodes(problem)) return own
-    // The status also lists offline nodes that were not asked, so only the condition can blame one.
+    // The status also lists offline nodes outside the round, so an absence is a cause only if the condition names it.
     const blamed = participants.find(({ node }) => node === problem.details?.node)
     const causes = nodes.filter((each) => isFailure(each) || each.reason === blamed?.reason)
     return own.map((matter) => nameCause(matter, causes))
@@ -61,7 +61,7 @@ export function summarizeCampaign(
   return formatAttention([...matters, ...(phase === 'Completed' ? nodes.filter(isFailure) : nodes)])
 }
 
-/** The hub cannot tell a pod that is still starting from one that is cut off. */
+/** Reports the disconnected nodes that the campaign waits for. The hub also lists starting pods, so skip those. */
 function listAwaited(
   status: FederatedRoundStatus,
   issues: FederatedRoundStatus['participants'] = [],
@@ -82,7 +82,7 @@ export function summarizeModel(
   nowMs: number,
 ): string | undefined {
   const all = [...listProblems(status.conditions, 'EdgeModel', ''), ...listModelNotes(spec, status)]
-  // The rejected file is no longer the one in the ConfigMap.
+  // Once the ConfigMap has a new file, hide the rejection of the old one.
   const isCorrected = all.some(({ reason }) => reason === 'ConfigMapChanged')
   const problems = all.filter(
     ({ reason }) => !isCorrected || !['ModelRefused', 'SourceRejected'].includes(reason),
@@ -98,7 +98,7 @@ export function summarizeModel(
   return formatAttention([...matters, ...listStepWaits(status, nowMs), ...nodes])
 }
 
-/** What keeps a step from ending, long before the hub calls it stuck. */
+/** Lists what the current rollout step is waiting for, so that users see it long before the hub reports a stall. */
 function listStepWaits(status: EdgeModelStatus, nowMs: number): Matter[] {
   const { candidateVersion, step, stepNodes = [], stepStartedAt = '', gates = [] } = status.rollout ?? {}
   const { reason = '' } = findCondition({ status }, 'RolledOut') ?? {}
@@ -136,7 +136,7 @@ export function summarizeProfile(status: DeviceProfileStatus): string | undefine
   return formatAttention([{ reason: 'ActuatorInFailSafe', severity: 'Critical', text }])
 }
 
-/** Adds the sensor or actuator, and the nodes that report the problem. */
+/** Adds to a problem's text where it occurs: the sensor or actuator, and the nodes that report it. */
 function locate(matter: Matter, problemNodes: NonNullable<DeviceProfileStatus['problemNodes']>): Matter {
   const isOfPods = matter.reason === 'CollectorsFailing'
   const reports = problemNodes.filter(({ reason, source }) =>

@@ -15,12 +15,12 @@ export interface Matter {
   isOfNodes?: boolean
 }
 
-/** A failing node outranks a warning, which may be old. Some nodes of a fleet are always offline, so those come last. */
+/** Most urgent first. A failing node outranks other warnings, which may be old. Offline nodes are common, so last. */
 const ORDER = ['Critical', 'Warning of nodes', 'Warning', 'Info', 'Info of nodes']
 
 /**
- * Changed keys are why the hub cannot be reached, and without the hub the rest of a status is stale. Whoever edits a
- * failed campaign already knows why it failed.
+ * These reasons outrank all others. KeysChanged causes HubUnreachable, which makes the rest of a status stale.
+ * EditIgnored outranks a failure, because whoever edits a failed campaign already knows why it failed.
  */
 const FIRST = ['KeysChanged', 'HubUnreachable', 'EditIgnored']
 

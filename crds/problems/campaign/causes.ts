@@ -15,7 +15,7 @@ export const TOO_FEW_UPDATES = ['RetryingRound', 'QuorumNotReached']
 /** With these reasons, the rest of the status is not updated. */
 export const IDLE_REASONS = ['Suspended', 'AwaitingPods', 'PodsGivenUp', 'NamespaceTerminating']
 
-/** Whether a further attempt is collecting updates. The conditions then say only that a round is running. */
+/** Whether a retry of the round is collecting updates. The conditions do not tell a retry from a first attempt. */
 export function isRepeatingRound({
   attempt = 1,
   round,

@@ -12,7 +12,7 @@ interface Settings {
 const FIELD = 'spec.completion.offlineSeconds'
 const CHECK = 'Check the power and network of these nodes.'
 
-/** `note` ends the condition's message, and the rest is the advice of `why`. */
+/** Returns a `note` for the end of the condition's message, and the `next` step and `command` for `tributary why`. */
 function chooseRemedy({ areNeeded }: DisconnectedDetails, { completion, privacy }: Settings) {
   if (areNeeded)
     return {

@@ -1,4 +1,4 @@
-// The problems of a campaign's results that its status states outside its conditions.
+// Lists reasons to doubt a campaign's results, such as outliers. They come from status fields, not from conditions.
 import { countOf } from '#util/text/count.ts'
 import type { FederatedRoundStatus } from '../../federated-round/status.ts'
 import { type Advice, info, warning } from '../advice.ts'

@@ -26,7 +26,7 @@ function describeStall({ rollout }: BriefFacts): string {
   return `v${candidateVersion} is stuck${cause ? `: ${cause}` : ''}`
 }
 
-/** A pause also keeps the stable version from a node that has missed its rollout. */
+/** With no new version waiting, a pause may still hold back the stable version from nodes that missed its rollout. */
 function describePause({ rollout }: BriefFacts): string {
   const version = rollout?.candidateVersion ?? rollout?.waitingVersions?.at(-1)
   return version === undefined

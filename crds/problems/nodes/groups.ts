@@ -35,19 +35,19 @@ const POD_STUCK: NodeAdvice = {
 const isStuck = ({ reason, details }: NodeIssues[number]): boolean =>
   reason === 'PodPending' && !!details?.cause
 
-/** Returns undefined for the reason of a pod, or of a newer program. */
+/** Returns undefined if the table lacks the reason, as for one that Kubernetes or a newer release reports. */
 export const findNodeAdvice = (
   table: Readonly<Record<string, NodeAdvice>>,
   issue: NodeIssues[number] | undefined,
 ): NodeAdvice | undefined => issue && (isStuck(issue) ? POD_STUCK : findRow(table, issue.reason))
 
-/** A participant's failure explains more than its absence, and that more than a reason that healthy nodes have too. */
+/** Sort key for the likeliest cause: 0 for a failure, 1 for an absent node, 2 for a state of healthy nodes too. */
 export function rankCause(issue: NodeIssues[number]): number {
   if (findNodeAdvice(PARTICIPANT_ADVICE, issue)?.severity !== 'Info') return 0
   return WEAK_REASONS.includes(issue.reason) ? 2 : 1
 }
 
-/** A pod that is only starting has no problem, so it must not stand for those that cannot run. */
+/** If a pod is stuck, drops the pods that are merely starting. Both are PodPending, and would be reported as one. */
 export function withoutStartingPods(issues: NodeIssues): NodeIssues {
   return issues.some(isStuck)
     ? issues.filter((each) => each.reason !== 'PodPending' || isStuck(each))
