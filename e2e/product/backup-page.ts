@@ -24,7 +24,7 @@ export const SECTIONS = [
 /** The page's name for the archive. */
 export const ARCHIVE = 'backup.tar.gz'
 
-/** There is no terminal on which to confirm a restore. `HELM_FLAGS` holds flags that the page's text adds. */
+/** Adds --yes to a restore, as there is no terminal. `HELM_FLAGS` has flags that only the page's prose mentions. */
 const PRELUDE = `PATH=$TOOLS:$PATH
 tributary() {
   if [ "$1" = restore ]; then set -- "$@" --yes; fi

@@ -59,7 +59,8 @@ it.for([
 })
 
 it('frees a waiting campaign when the field is set, as why advises', async ({ annotate }) => {
-  // If the cut falls into an evaluation, that ends while the node is still Ready, so the next round waits for the node.
+  // If the node is cut off during an evaluation, the short deadline ends it while the node is still Ready. The next
+  // round then selects the node and waits for it, as this test needs.
   const spec = { completion: { minUpdates: 3 }, evaluation: { deadlineSeconds: 3 } }
   const ref = await startCampaign('patched', '', spec)
   const cutMs = await cutNode(ref)

@@ -1,5 +1,5 @@
-// A real center, a real site and its broker go through the loop from a reading to a command. One pump is always hot and
-// the other cold, so any other version shows in their commands. The tests build on each other.
+// Tests the path from a reading to a command, with a real center, site and broker. One pump is always hot and the other
+// cold, so their commands change only if the model's version does. The tests build on each other.
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
@@ -45,7 +45,7 @@ const showStatus = (text: string) =>
     throw new Error([...collection, ...problems].join('\n'))
   })
 
-/** The different payloads of each pump, from this command on. */
+/** Returns the distinct payloads that each pump has received since the command with index `from`. */
 const listPayloads = (from: number) =>
   Object.fromEntries(
     PUMPS.map((pump) => [
@@ -60,7 +60,7 @@ const reachCommands = (hot: string, cold: string) =>
     return Promise.resolve(last(HOT) === hot && last(COLD) === cold && plant.commands.length)
   })
 
-/** A state is repeated each second, so this leaves the site some seconds to do the wrong thing. */
+/** Commands repeat every second, so waiting for 12 more gives the site several seconds to send a wrong one. */
 const awaitMoreCommands = (count = plant.commands.length + 12) =>
   eventually('more commands', () => Promise.resolve(plant.commands.length >= count))
 
@@ -189,7 +189,7 @@ it('gives the fail-safe when the classes change, until the owner accepts the cha
 })
 
 it('goes on after a revocation, and after a restart without a link', async () => {
-  // No acceptance holds the model from here on. Another value of `messages` would restart the agent.
+  // Remove `acceptance`, so that it no longer holds the model. Keep `messages`, whose change would restart the agent.
   await site.setPolicy({ messages: 'Full' })
   const start = plant.commands.length
   await center.kubectl(['delete', 'site', 'north'])
@@ -208,7 +208,7 @@ it('goes on after a revocation, and after a restart without a link', async () =>
 
 it('has sent no topic, address, device name, reading or path, and has got none', () => {
   const sent = tap.getSent()
-  // These show that the recording is readable.
+  // First check that the recording is plain text. Otherwise the absence of secrets would prove nothing.
   for (const text of ['"collects":true', 'PATCH /', 'default']) expect(sent.includes(text), text).toBe(true)
   const numbers = Object.values(HEAT).flatMap((heat) => [Float32Array.of(heat), Float64Array.of(heat)])
   const secrets = [

@@ -8,13 +8,13 @@ import type { Center } from './center.ts'
 
 export interface Wiretap extends Disposable {
   readonly port: number
-  /** The headers of gRPC calls are in it only in their compressed form. */
+  /** All bytes that the site has sent. gRPC headers are compressed, so a search for text may miss them. */
   readonly getSent: () => Buffer
   readonly getReceived: () => Buffer
   readonly setCut: (isCut: boolean) => void
 }
 
-/** Returns a list that grows with what passes. */
+/** Forwards data from one socket to the other, and appends each chunk to the returned list. */
 function relay(from: TLSSocket, to: TLSSocket): Buffer[] {
   const chunks: Buffer[] = []
   from.on('data', (chunk: Buffer) => chunks.push(chunk)).on('error', () => undefined)

@@ -1,4 +1,4 @@
-// The README's quick start on a real cluster of one node. quick-start.slow.e2e.test.ts has four, and failing tests.
+// The README's quick start on a real cluster of one node. quick-start.slow.e2e.test.ts covers four nodes and failures.
 import { afterAll, expect, it } from 'vitest'
 import { silentProgress } from '#build/common/progress.ts'
 import { clusterDown } from '#e2e/product/up.ts'

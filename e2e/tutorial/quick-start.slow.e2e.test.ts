@@ -19,7 +19,7 @@ const { PASSED } = readme
 const [LABEL = '', INSTALL = ''] = readme.QUICK_START.start.split('\n')
 const IN_SYSTEM = `--namespace=${NAMESPACE}`
 const UPGRADE = `helm upgrade tributary charts/tributary ${IN_SYSTEM} --reuse-values --wait`
-/** Without the CRDs, an uninstall deletes every object of the kinds, and so it waits for their finalizers. */
+/** Makes an uninstall delete the CRDs too. That deletes all their objects, so the uninstall waits for finalizers. */
 const FORGETFUL = '--set crds.keep=false'
 
 let cluster: Cluster

@@ -1,4 +1,4 @@
-// Gives what a site that collects and its operator write today to the readers of 0.5.0, which knows no such site.
+// Checks that 0.5.0, whose sites had no collector, can read what today's operator and a site with a collector write.
 import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -22,7 +22,7 @@ async function readSample(name: FormatName, sources: string): Promise<unknown> {
 }
 
 describeRelease('a site that collects with readers of release', WITH_TREES, (released) => {
-  // The orders' values include the digest of each campaign's terms, and those of the report include its new problems.
+  // The compared values include the digests of the campaigns' terms in the orders, and the new problems in the report.
   it.each<[FormatName, string[]]>([
     ["the operator's orders with models", ['orders.models']],
     ["a site's report with a collector", ['report.collects']],

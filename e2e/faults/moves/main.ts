@@ -96,7 +96,7 @@ await runOnCluster(
   },
 )
 
-/** The hub stays on its node, so nothing but the class is a reason to replace the claim. */
+/** Changes only the storage class. The hub stays on its node, so the class alone must cause the claim's replacement. */
 async function changeClass(cluster: Cluster, backup: string): Promise<void> {
   await createVolume(cluster, FIRST, 'other-class')
   await runSection(cluster, backup, 'Move the hub', {

@@ -20,7 +20,7 @@ export async function predict(site: PlantSite, states: readonly PumpState[]): Pr
   return [...classes, ...(await predict(site, states.slice(BATCH_SIZE)))]
 }
 
-/** Whether each reading has exactly the predicted command. A busy collector may skip a reading, which gives undefined. */
+/** Returns for each reading whether its only command is the predicted one, or undefined if the collector skipped it. */
 export async function listMatches(
   site: PlantSite,
   readings: readonly PumpReading[],

@@ -26,14 +26,14 @@ import {
 } from './sites.ts'
 
 const MODEL = { namespace: 'default', name: 'wear' }
-/** The shortest period of drift, and the predictions that it needs. */
+/** The shortest allowed period for measuring drift, and the number of predictions that a period needs. */
 const PERIOD = { seconds: 60, predictions: 1000 }
 const SOAK_SECONDS = 10
 const TIMEOUT_MS = 300_000
 const atMost = (name: string, value: number, unit: string, others = {}): Row =>
   row({ name, value, goal: 0, direction: 'atMost', unit, ...others })
 const isCommanded = ({ commands }: PumpReading): boolean => commands.length > 0
-/** The untrained version always answers `ok`. */
+/** Returns when the trained version took over: at the first `fails`, because the untrained one always answers `ok`. */
 const findSwitchMs = ({ readings }: PlantSite): number =>
   readings.find(({ commands }) => commands.includes('fails'))?.timeMs ?? NaN
 
@@ -59,7 +59,7 @@ function listManifests(nodesPercent: number): object[] {
   ]
 }
 
-/** Returns the readings from `sinceMs` on, once `count` of them have a command, and these span `seconds`. */
+/** Waits for `count` commands and `seconds` of commanded readings after `sinceMs`, and returns the readings since. */
 function awaitCommands(
   { readings }: PlantSite,
   sinceMs: number,
@@ -128,7 +128,7 @@ async function driftOffline(cluster: Cluster, site: ChartSite): Promise<Row[]> {
   const shiftMs = Date.now()
   site.shift()
   await awaitCommands(site, shiftMs, PERIOD.predictions, PERIOD.seconds)
-  // Requests count toward drift too, so they come after the period.
+  // The test's own inference requests would count toward drift, so send them only after the drift period.
   const compared = await compareCommands('while cut off', [site], shiftMs)
   const rng = new Rng('fresh')
   const fresh = Array.from({ length: 1000 }, () => drawState(rng, true))
@@ -139,7 +139,7 @@ async function driftOffline(cluster: Cluster, site: ChartSite): Promise<Row[]> {
   const returnMs = Date.now()
   const copy = await eventually('a retraining', async () => (await readRetraining())?.last)
   const waitSeconds = (Date.now() - returnMs) / 1000
-  // With so short a period, the same drift could start a second copy before the first is rolled out.
+  // Now require drift on all nodes. Otherwise the same drift could start a second retraining before v3 is rolled out.
   await applyAll(cluster, MODEL.namespace, listManifests(100))
   await waitForCompletion(cluster, { ...MODEL, name: copy.federatedRound ?? '' }, TIMEOUT_MS)
   await waitForRollout(cluster, MODEL, TIMEOUT_MS, 'v3')

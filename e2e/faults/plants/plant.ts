@@ -10,7 +10,7 @@ import { Rng } from '../ledger/rng.ts'
 
 export const CREDENTIALS = { username: 'site', password: 'only-for-this-test' }
 export const SECRET = 'broker'
-/** Together they give a drift period its 1,000 predictions in 40 s, and each pump's readings are 2 s apart. */
+/** 50 pumps take turns every 40 ms. Each reports every 2 s, and a drift period gets its 1,000 predictions in 40 s. */
 const PUMP_COUNT = 50
 const INTERVAL_MS = 40
 const HISTORY_COUNT = 1000
@@ -43,7 +43,7 @@ export interface RunningPlant {
   readonly stop: () => void
 }
 
-/** After the shift, pumps run hotter and louder, and bear more heat. A quarter of them fails both before and after. */
+/** After the shift, pumps are hotter and louder, and fail only at a higher heat. The failure rate stays at 25 %. */
 export function drawState(rng: Rng, isShifted: boolean): PumpState {
   const heat = rng.between(-1, 1)
   return {
@@ -59,13 +59,13 @@ function writeProfile(address: string): string {
     topic: `${HALL}/{device}/${topic}`,
     secretRef: { name: SECRET },
   })
-  // Without switchOn, each command names the time of its reading.
+  // An actuator without switchOn sends the time of the reading, by which the test matches commands to readings.
   const actuators = [{ name: 'valves', mqtt: mqtt('command'), model: 'wear', dataset: 'live' }]
   const sensors = [{ ...pumpSensor(address), mqtt: mqtt('state') }]
   return JSON.stringify(ownerProfile(address, { sensors, actuators }))
 }
 
-/** @param place the address of this machine at which the site reaches the broker, and the file of the log */
+/** @param place this machine's address, at which the site reaches the broker, and the path of the work order log */
 export async function openPlant(
   name: string,
   place: { readonly host: string; readonly orders: string },

@@ -33,7 +33,7 @@ export interface PlantSite extends RunningPlant {
 }
 
 export interface ChartSite extends PlantSite {
-  /** Replaces the claim of the log with a hostPath, which replaces the pod. */
+  /** Upgrades the chart to mount the work order log from a hostPath instead of a claim. This replaces the pod. */
   readonly upgrade: () => Promise<void>
   readonly restart: () => Promise<void>
   /** Drops the pod's packets to the hub. Its broker stays in reach. */
@@ -74,7 +74,7 @@ export async function startProcessSite(
   return { ...plant, manifest, readingsFolder: paths.readings, post }
 }
 
-/** The test cluster provisions no volumes. */
+/** The objects that the site's chart needs, including PersistentVolumes, because the test cluster provisions none. */
 function listPrerequisites(): object[] {
   const core = (kind: string, name: string, fields: object) => ({
     apiVersion: 'v1',

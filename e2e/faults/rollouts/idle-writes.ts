@@ -7,8 +7,8 @@ import { ObjectStore } from '#local/kube/store.ts'
 
 const POLL_MS = 5_000
 /**
- * The measurement starts after this long without a write. The hub records once that a canary has survived its switch,
- * with the agent's first report after a minute. That report may take another two minutes.
+ * The measurement starts after this long without a write. One legitimate write comes late: the hub records that a
+ * canary has survived its new version for a minute, and the agent's report of that may take two more minutes.
  */
 const QUIET_MS = 190_000
 const TIMEOUT_MS = 600_000

@@ -109,7 +109,7 @@ export const SERVED_MODELS: Readonly<Record<string, ModelCase>> = {
   'uint8-input': withInputType(DataType.UINT8),
   'double-input': withInputType(DataType.DOUBLE),
   'tree-ensemble': { onnx: encodeModel(TREE) },
-  // By default, scikit-learn's encoder fails on an unknown category. Here that is 0, which an agent uses to test a model.
+  // Like scikit-learn's default, this encoder fails on an unknown category, such as the 0 in an agent's test input.
   'one-hot-encoder': {
     onnx: encodeModel({
       inputs: [value('x', ['N'])],

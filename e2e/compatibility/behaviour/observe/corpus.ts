@@ -35,7 +35,7 @@ export class Observer implements AsyncDisposable {
     this.#sources = sources
   }
 
-  /** A case in `known` keeps that outcome. Models are still served, because requests and training need them. */
+  /** Skips the cases that have an outcome in `known`. Models are served regardless, because other cases need them. */
   async observe(kind: Kind, known: Outcomes = {}): Promise<Outcomes> {
     const sources = this.#sources
     const observeNew = async <Case>(

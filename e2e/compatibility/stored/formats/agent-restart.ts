@@ -60,7 +60,7 @@ export const AGENT_RESTART_FORMATS: Formats = {
       const serve = await startAgent(load, folder)
       for (const version of [VERSION, EARLIER_VERSION]) await serve(version)
     },
-    // Without the record, only the current version would make the next agent ready.
+    // The record says that the last agent served the earlier version. Without it, readiness would need the current one.
     read: async (load, folder) => {
       const serve = await startAgent(load, folder)
       return { isReadyWithNone: await serve(), isReadyWithEarlier: await serve(EARLIER_VERSION) }
@@ -99,7 +99,7 @@ export const AGENT_RESTART_FORMATS: Formats = {
   'handover-v1.sock': {
     write: async (load, folder) =>
       await writeFile(join(folder, 'protocol.json'), JSON.stringify(await describeHandover(load))),
-    // Nothing is stored, but an agent must keep the socket's name and the texts that its predecessor compares.
+    // No file is stored, but the socket's name and messages must not change, because old and new agents talk over it.
     read: describeHandover,
   },
 }

@@ -225,7 +225,7 @@ export const SCORE_FORMATS: Formats = {
   'an MLflow run with scores and coverage': {
     write: async (load, folder) =>
       await writeFile(join(folder, 'run.json'), JSON.stringify(await planMlflowRun(load))),
-    // Only MLflow stores it, so a later export must find the run by its tag, and keep all names.
+    // The run is stored in MLflow, not in a file. A later release must find it by the same tag, and use the same names.
     read: planMlflowRun,
   },
   'kept runs with seeds, evaluators and an explanation': {

@@ -33,7 +33,7 @@ const DATA = { featureColumns: ['age', 'dose'], labelColumns: ['outcome'] }
 const BY_PATIENT = { data: { ...DATA, groupBy: ['patient'] } }
 const PURPOSE = 'Predict readmissions.'
 
-/** Each of them changes the ID of a decision. */
+/** Data set settings that go into the ID under which the owner's decision on a campaign is stored. */
 const READER_SETTINGS = {
   sqlite: { table: 'visits' },
   sheet: 'Visits',
@@ -152,7 +152,7 @@ function buildVisits(): string {
   return `patient,dose,ward\n${rows.join('')}`
 }
 
-/** The unit of the sample's groups is the column that the owner has renamed to `patient`. */
+/** Adds each proposal's privacy unit. Campaigns group by `patient`, the owner's new name for the column `pid`. */
 async function readWithUnits(load: Load, folder: string) {
   const proposals = await readProposals(load, folder)
   return proposals.map((proposal) => ({ ...proposal, unit: proposal.rows?.groupBy ? ['pid'] : [] }))
@@ -185,7 +185,7 @@ export const ADDED_SITE_FORMATS: Formats = {
       const account = await openAccount(load, folder)
       for (const proposal of (await readWithUnits(load, folder)).slice(0, 2)) await account.reserve(proposal)
     },
-    // Each unit has its own total, which a new name for its column must not reset.
+    // Epsilon is totaled per privacy unit, here rows and patients. Renaming a unit's column must not reset its total.
     read: async (load, folder) => {
       const account = await openAccount(load, folder)
       const getEpsilon = (unit: object) => account.getEpsilon('visits', LIMIT.delta, undefined, unit)

@@ -50,7 +50,7 @@ async function judgeModel(
   return await acceptances.judgeModel(await openState(load, folder), { ...defaults, ...situation })
 }
 
-/** The owner has accepted other classes and then two versions. The agent has not switched to the second yet. */
+/** The owner has accepted a change of the classes, then versions 2 and 3. The agent still serves version 2. */
 const ACCEPTANCES: Format = {
   write: async (load, folder) => {
     const { writeDecision } = await load<typeof Decisions>('site-agent/review/decisions.ts')
@@ -63,7 +63,8 @@ const ACCEPTANCES: Format = {
       await judgeModel(load, folder, { served })
     }
   },
-  // Without an offer, the facts can only come from the record. An ID must not change, because the owner may have denied it.
+  // With no model offered, the facts must come from the stored record. The questions' IDs must stay the same across
+  // releases, because the owner's denials refer to them.
   read: async (load, folder) => {
     const served = { active: toVersion(2), waiting: toVersion(4) }
     const kept = await judgeModel(load, folder, { offered: undefined, served })
@@ -86,7 +87,7 @@ async function openSettings(load: Load, folder: string, profile: string): Promis
   return await OwnerSettings.open(sources, await openState(load, folder))
 }
 
-/** They are read only while the owner's files are invalid. */
+/** The site's copy of its last valid policy and profile. It is read only while the owner's files are invalid. */
 const KEPT_SETTINGS: Format = {
   write: async (load, folder) => await (await openSettings(load, folder, toProfileText())).store(),
   read: async (load, folder) => {

@@ -52,7 +52,7 @@ const DATASETS = {
 
 interface Review {
   readonly policy: object
-  /** The policy has these besides the common ones. */
+  /** Data sets that this policy has in addition to the common ones. */
   readonly datasets?: object
   readonly campaigns: Campaigns
   /** Whether the owner has approved the campaign, by UID. */

@@ -44,7 +44,7 @@ const withTrees = (histograms: string) => ({
   trainer: { type: 'Trees', trees: { histograms, depth: 2 } },
 })
 
-/** These need 0.5.0. */
+/** The kinds of campaign that 0.5.0 added. */
 const LATER_SPECS = {
   rate: withRows({ samplingRate: 0.5 }),
   groups: withRows({ samplingRate: 0.5, groupBy: ['patient'] }),
@@ -59,7 +59,7 @@ export type Campaigns = Readonly<
   Record<string, { kind: CampaignKind; terms?: object } & Pick<SiteAssignment, 'purpose' | 'retrains'>>
 >
 
-/** Has every kind of 0.4.0. */
+/** One campaign of each kind that 0.4.0 supports. */
 export const EVERY_KIND: Campaigns = Object.fromEntries(
   Object.keys(SPECS).map((kind) => [kind, { kind: kind as CampaignKind }]),
 )

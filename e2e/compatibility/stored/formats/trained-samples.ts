@@ -1,5 +1,5 @@
-// The record of the samples that a model has trained on. It has hashes of samples, so each sample starts from a table:
-// a reader that computes other hashes would let a retraining score what the model has seen.
+// The record of the samples that a model has trained on. It stores hashes, so each case computes them from a table: if
+// a release hashed rows differently, a retraining would evaluate on samples that the model has already seen.
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -32,7 +32,7 @@ const FIRST: Campaign = {
   retrains: false,
   settings: {},
 }
-/** On its own, this split would hold out many samples that the first campaign has trained on. */
+/** Without the record, this split would hold out many samples that the first campaign has trained on. */
 const RETRAINING = { rows: 48, holdoutFraction: 0.6, campaignSeed: 2, retrains: true }
 
 /** Splits the table, and returns the rows that the campaign scores. */
@@ -87,6 +87,6 @@ export const TRAINED_SAMPLE_FORMATS: Formats = {
     holdoutSplit: HoldoutSplit.RANDOM,
     settings: { groupBy: ['group'], splitsGroups: true },
   }),
-  // A retraining that finds no record doubts all samples that the node has.
+  // A retraining that finds no record lists all of the node's samples in this file, as possibly trained on.
   'doubtful.index': describeHistory({ retrains: true }),
 }

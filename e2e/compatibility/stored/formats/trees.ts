@@ -45,7 +45,7 @@ interface Task {
   readonly toLabels: (signals: number[]) => Int32Array | Float32Array
 }
 
-/** Only classes have weights, and only a number has a label scale. */
+/** Two tasks are needed, because only a classification has class weights, and only a regression has a label scale. */
 const CLASSES: Task = {
   outputs: 2,
   training: { loss: { type: 'SoftmaxCrossEntropy' }, classWeights: [0.5, 3] },
@@ -61,7 +61,7 @@ const NUMBER: Task = {
 
 const loadData = async (load: Load) => await load<typeof Data>('libraries/training/data/data.ts')
 
-/** Returns a version from which trees can grow. It takes the load, and the side as three categories. */
+/** Returns a tree campaign's initial model. Its four inputs are `load` and the three categories of `side`. */
 export async function buildBaseModel(load: Load, { outputs, data } = CLASSES): Promise<Uint8Array> {
   const ends = { inputs: [value('x', ['N', 4])], outputs: [value('y', ['N', outputs])] }
   const initializers = [weight('w', 4, outputs)]
@@ -75,7 +75,7 @@ const getParts = (folder: string) => ({
   parameters: join(folder, 'forest'),
 })
 
-/** The outputs of a job get the paths in this order. */
+/** Returns a writer that saves a job's first output at the first path, its second at the second, and so on. */
 function writeTo(load: Load, ...paths: string[]): Outputs.WriteOutput {
   return async (bytes) => {
     const { createOutputWriter } = await load<typeof Outputs>('hub/compiler/output.ts')
@@ -153,7 +153,7 @@ export const TREE_FORMATS: Formats = {
       await growTrees(load, folder, NUMBER)
       await publishTrees(getParts(folder), writeTo(load, join(folder, 'trees.onnx')))
     },
-    // Trees have no input scales, so only the metadata keeps an import from adding some.
+    // An import must not add input scaling to a tree model, and it recognizes one only by this metadata.
     read: async (load, folder) => {
       const { readMetadata, TREES_KEY } = await load<typeof Metadata>(
         'libraries/training/onnx/proto/metadata.ts',
