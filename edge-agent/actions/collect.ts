@@ -38,7 +38,7 @@ export async function collect(flags: CollectFlags, context: Context): Promise<ne
   }
   await waitWhileOrphaned(options)
   await mkdir(readingsFolder, { recursive: true })
-  // It rejects only when the signal aborts.
+  // runReporter rejects only when the signal aborts, so its error can be ignored.
   const startReporting = (source: ReportSource): void =>
     void runReporter({ ...options, ...source }).catch(() => {})
   const run = async (): Promise<never> => await runCollector({ ...options, startReporting })

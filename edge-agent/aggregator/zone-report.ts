@@ -32,7 +32,7 @@ export function buildZoneReport(campaign: Campaign, problem: Problem | undefined
   }
 }
 
-/** The time before this process started is no silence of a node. */
+/** Returns how long each disconnected participant has been silent, counted at most from this process's start. */
 function measureSilences({ plan, presence, startedMs }: Campaign, nowMs: number): Silences {
   const silent = plan.participants.filter(({ node }) => !presence.isConnected(node))
   const measure = (node: string): number =>
@@ -215,7 +215,7 @@ export class Reporter {
     const text = JSON.stringify(value)
     const transferred = this.#takeTransferred()
     if (text !== this.#reported || transferred) {
-      // The silences grow all the time, so they are no reason for a report.
+      // The silence durations change constantly, so they are added after the comparison and never trigger a report.
       const silences = measureSilences(this.#campaign, this.#clock.now())
       send({ kind: { $case: 'report', value: { ...value, silences, ...(transferred && { transferred }) } } })
     }

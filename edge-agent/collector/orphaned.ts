@@ -1,6 +1,6 @@
-// Stops a collector whose DeviceProfile is gone. KubeEdge never learns of a deletion that it missed if the namespace
-// went too, so it keeps the pod and restarts its container. A rejected token alone proves nothing, because it may
-// merely have expired. Only the hub's explicit answer counts.
+// Stops a collector whose DeviceProfile is gone. If a KubeEdge node is offline while a pod and its namespace are
+// deleted, it never learns of that and keeps running the pod. A rejected token does not prove a deletion, because the
+// token may merely have expired, so the collector stops only if the hub confirms that the profile is gone.
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -28,7 +28,7 @@ interface Options {
 const TIMEOUT_MS = 30_000
 const RECHECK_MS = 5 * 60_000
 
-/** The empty file is in the pod's emptyDir, so it outlasts restarts and reboots, and no other pod sees it. */
+/** This empty file marks the collector as stopped. In the pod's own emptyDir, it survives restarts and reboots. */
 const getMarkerPath = (profile: string): string => join(tmpdir(), `orphaned-${profile}.v1`)
 
 /** Shuts the collector down as a signal does. The restarted container then waits in `waitWhileOrphaned`. */
@@ -40,7 +40,7 @@ export async function stopIfOrphaned(options: Options, shutdown: AbortController
   shutdown.abort(new Error('the DeviceProfile no longer exists'))
 }
 
-/** Resolves at once unless the collector was stopped. A restore of etcd can bring its profile back. */
+/** If `stopIfOrphaned` has stopped this collector, waits until its profile exists again, as after a restore of etcd. */
 export async function waitWhileOrphaned(options: Options): Promise<void> {
   const { profile, log, signal } = options
   if (!existsSync(getMarkerPath(profile))) return
@@ -50,7 +50,7 @@ export async function waitWhileOrphaned(options: Options): Promise<void> {
 }
 
 async function askHub({ hub, profile, now, log }: Options): Promise<'exists' | 'gone' | 'unknown'> {
-  // A rejection of this call must not cause another one.
+  // A rejected token normally triggers this call, so disable that handler here to avoid a loop.
   const client = createHubClient(CollectionClient, { ...hub, onTokenRejected: () => {} })
   try {
     const { promise, resolve, reject } = Promise.withResolvers<ProfileFound>()

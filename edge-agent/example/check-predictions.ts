@@ -4,7 +4,7 @@ import { sleep } from '#util/sleep.ts'
 import type { AgentClient } from '../collector/predictions/agent-client.ts'
 import { COLUMNS, COMMON_STATES, TYPICAL_READINGS } from './pumps.ts'
 
-/** How long the agent may fail before the check reports that. The kubelet then restarts the check. */
+/** How long requests to the agent may fail before the check exits with that problem. The kubelet then restarts it. */
 const PATIENCE_MS = 30_000
 const POLL_MS = 500
 /** The version that the hub imports from the ConfigMap. */

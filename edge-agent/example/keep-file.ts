@@ -3,7 +3,7 @@ import { access, chmod, rm } from 'node:fs/promises'
 import { writeDurably } from '#util/files/durable.ts'
 import { sleepUnlessAborted } from '#util/sleep.ts'
 
-/** A replaced pod can remove the file after its successor has written it, so the successor checks again. */
+/** How often to check that the file still exists. A terminating pod may remove the file that its successor wrote. */
 const CHECK_MS = 1000
 /** Training pods run as another user. */
 const READABLE_BY_ALL = 0o644

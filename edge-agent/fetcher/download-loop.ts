@@ -32,7 +32,8 @@ export async function installWhileFetching(
     fetched.add(blob.digest)
     transfers.delete(blob.digest)
   }
-  // An install takes the file away, so other models with the same file need it again.
+  // Handles a blob that is still missing after its download. If fewer models lack it now, one model's install has moved
+  // the file away, so download it again for the others.
   const retryOrFail = (digest: string, models: number): void => {
     if (models < (demand.get(digest) ?? 0)) fetched.delete(digest)
     else failures.push({ digest, ...blobNotFoundFailure() })

@@ -23,7 +23,7 @@ export interface LoopOptions {
   readonly target: Target
   /** If set, assume that the previous process switched every device just before it exited. */
   readonly isRestart?: boolean
-  /** Whether the owner has stopped the model. Its last command must then not be repeated until the timeout. */
+  /** Whether the site's owner has stopped the model. Its devices then time out at once, and repeat no old command. */
   readonly isStopped?: ((model: string) => boolean) | undefined
 }
 

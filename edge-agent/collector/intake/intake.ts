@@ -181,7 +181,8 @@ export class Intake {
     const readings = this.#reader.readAll(message, (withdrawal) =>
       (withdrawal.timeMs === Infinity ? deaths : withdrawals).push(withdrawal),
     )
-    // What a message ends for good must not reach that message's own rows, even if the device's clock is slow.
+    // A death ends the carried values no later than this message's first reading, even if the device's clock is slow.
+    // Otherwise the dead values could be copied into this message's rows.
     const endMs = Math.min(message.arrivedMs, readings[0]?.timeMs ?? Infinity)
     for (const death of deaths) this.#rowBuilder.withdraw(death, endMs)
     if (readings.length === 0 && totals.refused === refused && this.#lastSkip !== '') {

@@ -12,7 +12,7 @@ const HEAT = { name: 'heat', alias: 2, datatype: 3, intValue: 20 }
 const BY_ALIAS = [{ alias: 2, intValue: 21 }]
 const BY_NAME = [{ name: 'heat', intValue: 2 ** 32 - 5 }]
 
-/** A collector that has had to ask for the births. Messages come one second apart, from a slow clock. */
+/** Simulates a collector that missed the birth messages. Messages are a second apart, and their clock lags. */
 function joinPlant(fields: object = {}, topic = 'spBv1.0/plant/#') {
   const rows: Row['values'][] = []
   const requests: number[] = []

@@ -6,11 +6,11 @@ export interface Message {
   readonly payload: Uint8Array
   /** Unix milliseconds on the node's clock. */
   readonly arrivedMs: number
-  /** Differs after each reconnect, before which messages may have been lost. */
+  /** Identifies the connection. A new value means a reconnect, so messages may have been lost. */
   readonly connection?: symbol | undefined
   /** Publishes on the connection that received the message. */
   readonly reply?: (topic: string, payload: Uint8Array) => void
-  /** Gets each valid value with the entry that it came from, so that `init` can see what meets in a column. */
+  /** Called with each valid value and its entry, so that `init` can see which values end up in the same column. */
   readonly onValue?: (value: TakenValue) => void
 }
 
@@ -33,7 +33,7 @@ export interface Entry {
   readonly timeMs?: number | undefined
   /** See Reading.isRelative. */
   readonly isRelative?: boolean | undefined
-  /** A Sparkplug death, or what has its effect: it invalidates the fields in `content` and is not a reading. */
+  /** Set if the entry is no reading but invalidates the fields in `content`, as a Sparkplug death message does. */
   readonly isDeath?: boolean
   /** Identifies a field's sender, if the format has one. A device's property should always have the same origin. */
   readonly getOrigin?: (field: string) => Origin | undefined

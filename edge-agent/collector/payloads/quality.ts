@@ -7,7 +7,7 @@ import { getField } from './fields.ts'
 export const GOOD_FLAGS = ['true', '1', '192', 'good']
 /** The last name of a path. A dot within a selector separates no names. */
 const LAST_NAME = /\.[^.\]]+$/
-/** The specification of OPC UA's JSON has Status, but publishers also write StatusCode, and node-opcua statusCode. */
+/** Matches OPC UA's status field. The standard says Status, but some senders use StatusCode or statusCode. */
 export const UA_STATUS = /^(?:Status(?:Code)?|statusCode)(?:$|\.)/
 /** In an OPC UA status code, one of the two highest bits marks an uncertain or bad value. */
 export const UA_UNCERTAIN = 2 ** 30
@@ -32,7 +32,7 @@ export function judgeQuality(
   return good.some((each) => each.toLowerCase() === text) ? 'good' : 'bad'
 }
 
-/** A good value has no status, so nobody can tell which of the two names a sender uses until a value is bad. */
+/** Tries both Status and StatusCode. Good values have no status, so users cannot know which name to configure. */
 function findBadStatus(content: unknown, valuePath: string): unknown {
   const [, parent = ''] = UA_VALUE.exec(valuePath) ?? []
   // The status in the header of a DataSetMessage applies to all of its values.

@@ -58,7 +58,7 @@ export class SparkplugDecoder {
   /** The names of the selected metrics, and of the templates that may contain those metrics. */
   readonly #prefixes: ReadonlySet<string>
   readonly #seesWholeNodes: boolean
-  /** Otherwise a birth may never come, and waiting for one after each loss would stop the collection for good. */
+  /** Whether we can request and receive a new birth. If not, lost messages must not end a session for good. */
   readonly #canRecover: boolean
   readonly #sessions = new LruMap<Session>()
   readonly #births = new LruMap<Birth>()
@@ -92,7 +92,7 @@ export class SparkplugDecoder {
     return address.kind === 'DEATH' ? ended : this.#readEntries(address, payload, session, { message, ended })
   }
 
-  /** Takes a birth or a device's death, and ends the sender's values that it does not declare. */
+  /** Handles a birth or a device's death. Invalidates the sender's metrics, except those that the birth declares. */
   #replaceBirth(address: Address, payload: Payload, session: Session, previous?: Session): Entry[] {
     const declared = this.#births.get(address.key)?.datatypes.keys()
     const birth = address.kind === 'BIRTH' ? this.#readBirth(payload, session) : undefined
@@ -134,12 +134,12 @@ export class SparkplugDecoder {
     return this.#toDeathEntries([node, ...(this.#hasOwnRows ? devices : [])], session?.sent)
   }
 
-  /** Otherwise several senders may share a row, and a death must end only the metrics that its sender has declared. */
+  /** Whether each sender has its own rows. If they share a row, a death must invalidate only that sender's metrics. */
   get #hasOwnRows(): boolean {
     return this.#context.sensor.device === ID_FIELD
   }
 
-  /** The specification requires a host to mark the metrics as stale. An edge node's death includes its devices. */
+  /** Returns entries that mark the dead senders' metrics as stale, as the Sparkplug specification requires. */
   #toDeathEntries(dead: readonly Address[], declared: Iterable<string> = [], except?: Birth): Entry[] {
     const names = [...(this.#hasOwnRows ? this.#selected : declared)].filter(
       (name) => !except?.datatypes.has(name),
@@ -160,12 +160,12 @@ export class SparkplugDecoder {
     session.seq = payload.seq
     session.connection = message.connection
     this.#sessions.set(address.nodeKey, session)
-    // Even metrics with names need the birth, because values are sent only when they change.
+    // Request the birth even if no alias needs it: data messages have only changed values, so others would be missing.
     if (!session.isBorn && this.#canRecover) this.#requestRebirth(address, message)
     return session
   }
 
-  /** Returns whether messages may be lost. A missed birth restarts the sequence, which may then fit by chance. */
+  /** Returns whether messages may have been lost. A reconnect always counts, because `seq` may then match by chance. */
   #countLoss({ seq: previous, connection }: Session, { seq }: Payload, message: Message): boolean {
     if (!this.#seesWholeNodes) return false
     const isGap = previous !== undefined && seq !== undefined && seq !== (previous + 1) % 256
@@ -204,7 +204,7 @@ export class SparkplugDecoder {
   #readValues(payload: Payload, address: Address, session: Session): NamedValue[] | undefined {
     const latest = this.#births.get(address.key)
     const birth = latest?.session === session ? latest : undefined
-    // An edge node may renumber its aliases whenever it connects, but a name rarely changes its datatype.
+    // If this session's birth was missed, use an older birth's datatypes, which rarely change. Its aliases may have.
     const datatypes = (session.isBorn ? birth : latest)?.datatypes
     // Some encoders send an empty name along with an alias.
     const resolveName = ({ name = '', alias }: Metric) => (name === '' ? birth?.names.get(alias) : name)

@@ -263,7 +263,7 @@ function assertReadable(response: IncomingMessage, request: PredictionRequest): 
   )
 }
 
-/** A mask, a depth map or a list of boxes must not pass for class scores. */
+/** Rejects an output with several dimensions, such as a mask or a list of boxes, which would be misread as scores. */
 function assertNoMask(
   request: PredictionRequest,
   { outputs: [first] }: z.infer<typeof InferenceResponse>,

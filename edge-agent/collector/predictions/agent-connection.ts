@@ -13,7 +13,7 @@ export interface AgentProtection {
   /** Directory with the optional files `tls.crt`, `ca.crt` and `inference`. */
   readonly folder: string
   readonly tls: boolean
-  /** Who sends the requests, for messages. Default: the collector. */
+  /** The name of the calling program in error messages. Default: the collector. */
   readonly caller?: string
 }
 

@@ -94,7 +94,7 @@ export abstract class ReconnectingClient<Options extends ReconnectOptions = Reco
     return isEdited ? undefined : cause
   }
 
-  /** Runs until the signal aborts. A deleted Secret is no edit, because no new connection could replace this one. */
+  /** Calls `onEdit` when the Secret changes. Ignores its deletion, because the client needs it to reconnect. */
   async #watchSecret(secret: Secret, signal: AbortSignal, onEdit: () => void): Promise<void> {
     const { secretFolder, secretIntervalMs = SECRET_INTERVAL_MS } = this.options
     if (secretFolder === undefined) return

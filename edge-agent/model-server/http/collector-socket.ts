@@ -15,7 +15,7 @@ export async function listenForCollector(
 ): Promise<void> {
   const admits: VersionGuard['admits'] = (path, serving) => guard.admits(path, serving)
   const listener = getRequestListener(createInferenceApi({ ...options, tokens: undefined, admits }).fetch)
-  // The collector keeps its connections, and a request on one that has just timed out would fail.
+  // Never close idle connections. The collector reuses them, and a request on one that has just closed would fail.
   const server = createServer({ keepAliveTimeout: 0 }, (request, response) => {
     listener(request, response).catch(() => response.destroy())
   })

@@ -67,7 +67,7 @@ async function ensureInstalled(
     const localOverride = await readOverride(store, model)
     const serving = catalog.trusted(model)
     const isActive = serving?.thread.alive === true && isSame(serving, model)
-    // A guard's hold is known only once the manifest has been read, and must not flicker in the report until then.
+    // With a guard, installVersion sets this field after reading the manifest. Clearing it here would make it flicker.
     if (isActive || !context.guard)
       catalog.updateDetails(model, { heldSinceUnixMs: localOverride.heldSinceUnixMs ?? 0 })
     if (isActive) {

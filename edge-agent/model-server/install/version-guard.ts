@@ -9,11 +9,11 @@ import type { ActiveModel, Catalog } from './catalog.ts'
 export interface VersionGuard {
   /** The Unix socket on which the machine's own collector gets its predictions. */
   readonly socket: string
-  /** Aborts when an answer of `holds` or `keeps` may have changed. It is then replaced. */
+  /** Aborts when the result of `holds` or `keeps` may have changed. The property then has a new signal. */
   readonly changed: AbortSignal
   /** Called once, before any model is loaded. */
   watch(catalog: Catalog): void
-  /** Whether the version must not give way to `next`. Without `next`, whether it must not give way to an earlier one. */
+  /** Whether the owner forbids replacing `installed` with `next`. Without `next`, whether a rollback is forbidden. */
   holds(installed: ModelVersionManifest, next?: ModelVersionManifest): boolean
   /** Whether a model stays although the hub no longer wants it. */
   keeps(installed: ModelVersionManifest): boolean
@@ -23,7 +23,7 @@ export interface VersionGuard {
 
 /**
  * Like `checkManifest`, for a version on disk. A held version needs no signature, because the owner has accepted its
- * digest. The hub signs only the versions that it wants again, so a rotation of its key would otherwise end the hold.
+ * digest. After a key rotation, the hub re-signs only the versions that it still wants, so a check would end the hold.
  */
 export function checkStoredManifest(
   envelope: Uint8Array,

@@ -9,7 +9,10 @@ import { newBatch } from '#training/runtime/samples.ts'
 import type { EvaluateJob, ModelFiles } from '../jobs.ts'
 import { getEvaluationMinimum } from '../privacy/min-count.ts'
 
-/** Samples without a label that counts are left out, and repeats of a held reading or of a person count once. */
+/**
+ * Whether the source has at least `minimum` samples. Samples whose label is ignored do not count. Samples that repeat
+ * one carried-forward reading, or that belong to one person, count once.
+ */
 export async function hasSamples(
   minimum: number,
   source: LabeledSource,
