@@ -19,7 +19,7 @@ export interface DistrictView {
   /** Absent until the district has a twin. */
   readonly node: string | undefined
   /**
-   * `collecting`: a model is untrained, and all predictions so far were about the history.
+   * `collecting`: a model is untrained, and the node is still storing past readings.
    * `silent`: the node is connected, but its trained models' predictions are old. `unknown`: the twins API is unreachable.
    */
   readonly state: 'waiting' | 'collecting' | 'training' | 'live' | 'silent' | 'unreachable' | 'unknown'
