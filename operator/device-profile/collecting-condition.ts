@@ -24,13 +24,13 @@ export function evaluateCollecting(
   const { nodes = [], sites = [] } = Object.groupBy(selected, ({ site }) => (site ? 'sites' : 'nodes'))
   if (nodes.length === 0 && sites.length > 0) return evaluateSites(sites)
   const ofNodes = evaluateNodes(profile, nodes, collection)
-  // A site without a collector may be selected only for a data set of files.
+  // Ignore sites without a collector here, because the profile may select them only for a data set of files.
   return ofNodes.status === 'True' && sites.some(({ site }) => site?.collector === 'Failing')
     ? evaluateSites(sites.filter(({ site }) => site?.collector))
     : ofNodes
 }
 
-/** A site says only whether its collector works. One that is cut off counts as it has last reported. */
+/** A site reports only whether its collector works. For an offline site, its last report counts. */
 function evaluateSites(sites: readonly NodeView[]): ConditionState {
   const {
     Running: running = [],

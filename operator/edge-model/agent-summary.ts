@@ -47,7 +47,7 @@ export interface RolloutTarget {
   versions: readonly ModelVersion[]
   serving: readonly NodeView[]
   heldByLabel: readonly string[]
-  /** Whether the hub's plan may lack the node so far, so that the hub says nothing about its agent. */
+  /** Whether the hub may not know yet that the node serves this model, and so has nothing to report about its agent. */
   isUnplanned?: (node: string) => boolean
 }
 

@@ -71,7 +71,7 @@ export function buildSourceConditions(observed: ModelView, hasState: boolean): C
   return [{ ...(state ? toCondition(state) : IMPORTING), type: TYPE }]
 }
 
-/** The condition is omitted unless the ConfigMap has another file. It is kept while the hub's state is missing. */
+/** Returns SourceCurrent=False if the ConfigMap's file has changed. Without the hub's state, keeps the last result. */
 export function buildChangedFileConditions({ hub, model }: ModelView, hasState: boolean): ConditionInput[] {
   const { source } = model.spec
   const configMap = source && parseConfigMapUri(source.storageUri)
@@ -83,7 +83,7 @@ export function buildChangedFileConditions({ hub, model }: ModelView, hasState: 
   }
   const file = hub.state.changedFile
   if (file?.sourceId !== getSourceId(source)) return []
-  // With only a new revision, the hub would reject a file that does not have the expected digest.
+  // If source.digest names another file, advise changing the digest. A new revision alone would be rejected.
   const edit =
     (source.digest ?? file.digest) === file.digest
       ? `revision to ${file.unusedRevision}`

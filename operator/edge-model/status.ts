@@ -191,7 +191,10 @@ function recoveryEvents(before: EdgeModelStatus | undefined, { history }: EdgeMo
   return [{ type: 'Warning', reason: 'VersionsLost', note }]
 }
 
-/** A refit's score rests on too few samples. Once its campaign is deleted, only the previous status shows that it was one. */
+/**
+ * Omits the metric of a version from a refit (see REFIT_ANNOTATION), which holds out too few samples for a score. The
+ * campaign may have been deleted, so a metric that the previous status omitted for this version stays omitted.
+ */
 function buildMetricStatus(
   { refits = [], model: { status } }: Observation,
   { latest }: AgentSummary,

@@ -26,7 +26,7 @@ export interface Observation {
   campaigns: readonly CampaignView[]
   /** UIDs of the model's campaigns whose versions are served with personal parameters. */
   personalizedCampaigns?: readonly string[]
-  /** UIDs of the model's refits. */
+  /** UIDs of the model's campaigns that are refits (see REFIT_ANNOTATION). */
   refits?: readonly string[]
   /** The campaigns that train this model with a guarantee. */
   guaranteedCampaigns?: readonly Pick<CampaignView, 'spec'>[]

@@ -80,7 +80,7 @@ function buildParticipant(observed: Observation, node: string): Participant {
   }
 }
 
-/** The hub cannot tell a pod that is still starting from a dead one. No pod starts on a node that is not Ready. */
+/** Whether the node is Ready but its pod is not running yet. The hub cannot tell such a pod from an offline one. */
 function isStarting(observed: Observation, node: string): boolean {
   return !getRunningNodes(observed).has(node) && findNode(observed, node)?.ready === 'True'
 }

@@ -9,7 +9,7 @@ import { toSortedJson } from '#util/sorted-json.ts'
 
 const hashValue = (value: unknown): string => hash('sha256', toSortedJson(value)).slice(0, 8)
 
-/** Omits `suspend`: a restore sets it on ended campaigns, and their manifests then reset it. */
+/** Omits `suspend`, which a restore sets on ended campaigns. Applying their manifests again is then not an edit. */
 export const hashFields = memoize((spec: FederatedRoundSpec): Record<string, string> => {
   const fields = Object.entries<unknown>(spec).filter(
     ([name, value]) => name !== 'suspend' && value !== undefined,
@@ -24,7 +24,7 @@ export const hashPodSettings = memoize((spec: FederatedRoundSpec): string => {
   return hashValue({ template, maxOfflineSeconds, handsOverEachRound })
 })
 
-/** The same for an edge controller. */
+/** Covers the mutable fields that an edge controller's pod gets only when it is created. */
 export function hashControllerSettings({
   template,
   hierarchy,

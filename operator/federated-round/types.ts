@@ -19,7 +19,7 @@ export interface ModelView {
   uid: string
   admitted: 'Yes' | 'NotYet' | 'Refused'
   message: string
-  /** The model's reason, if it is not admitted and waiting alone may not help. */
+  /** Why the model is not admitted, if the user may have to act. An example is SourceUnreachable. */
   blocker?: string | undefined
   /** State of the agents that serve the model; undefined while the hub is unreachable. */
   agents: AgentState[] | undefined

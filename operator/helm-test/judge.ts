@@ -41,7 +41,7 @@ const IMAGE_FAILURES = ['ErrImageNeverPull', 'ImagePullBackOff', 'InvalidImageNa
 const IMAGE_REMEDY = "Import the edge image on the node, or correct the chart's image.edgeAgent."
 const HUB_REMEDY = "Check that the node and its pods can reach the chart's hub.address."
 const REMEDIES: Readonly<Record<string, string>> = { NotConnected: HUB_REMEDY, NoAgent: HUB_REMEDY }
-/** A healthy node has these reasons too, while it waits for another node. */
+/** Reasons that do not indicate a fault, because a healthy node also has them while it waits for another node. */
 const WEAK_REASONS = listNodeReasons('Weak')
 
 export function judgeTest(state: TestState): TestVerdict {
@@ -79,7 +79,7 @@ function checkPods({ nodes, pods }: TestState): Step {
     if (writer?.state?.running) return []
     return [`${node}: ${describePod(pod)}${lacksImage(pod) ? ` ${IMAGE_REMEDY}` : ''}`]
   })
-  // A healthy node that is still starting its pod must not be listed beside one that lacks the image.
+  // Give up only when all remaining nodes lack the image, so that the result does not blame a pod that is starting.
   const isFinal = nodes.filter((node) => lacksImage(byNode.get(node))).length === problems.length
   return problems.length > 0 ? { problems, isFinal } : 'Each node has generated its data.'
 }
@@ -113,7 +113,7 @@ function checkServing({ nodes, pods, model, campaign }: TestState): Step {
   return `On each node, a pod got the right predictions from ${campaign.modelVersion}.`
 }
 
-/** The kubelet restarts the check after each result, so the result may be in the last state. */
+/** The check's container exits with its result and is restarted, so the result may be in `lastState`. */
 function readCheck(pod: Pod | undefined): PredictionCheck | undefined {
   const status = pod?.status?.containerStatuses?.find(({ name }) => name === CHECK_CONTAINER)
   const exit = status?.state?.terminated ?? status?.lastState?.terminated

@@ -154,7 +154,7 @@ async function getObject<T extends KubeObject>(
   }
 }
 
-/** Requests a table, because even the metadata has a copy of the whole object after `kubectl apply`. */
+/** Requests a Table, not the metadata, in which `kubectl apply` stores a copy of the whole object as an annotation. */
 async function getResourceVersion(
   context: Context,
   type: ResourceType<KubeObject>,

@@ -56,7 +56,7 @@ export function decideBudget(observed: BudgetObservation): Outcome<PrivacyBudget
   }
 }
 
-/** These exist only while they are False. They are warnings, so they change neither Ready nor any reservation. */
+/** Warns of uncounted or unconfirmed rounds. Each condition is False or absent, and blocks nothing. */
 function buildGapConditions({ budget, models }: BudgetObservation): ConditionInput[] {
   if (isTooNew(budget)) return []
   const gaps = [

@@ -4,7 +4,7 @@ export function withAttention<Decision extends { status?: { attention?: string |
   summarize: (status: NonNullable<Decision['status']>) => string | undefined,
 ): Decision {
   if (!decision.status) return decision
-  // A status may be copied from the previous one, with that one's text.
+  // The new status may be a copy of the previous one, so drop its old text.
   const { attention: _previous, ...status } = decision.status
   const attention = summarize(decision.status)
   return { ...decision, status: { ...status, ...(attention && { attention }) } }

@@ -183,7 +183,7 @@ function findStart({ status }: Pod): number | undefined {
   return times.length > 0 ? Math.max(...times.map((time) => Date.parse(time))) : undefined
 }
 
-/** After a reboot of its node, a container has ended with the reason Unknown. */
+/** Ignores the exit reason Unknown, which means that the node has rebooted, not that the container has crashed. */
 function findLastCrash({ status }: Pod): PodProblem | undefined {
   const own = (status?.containerStatuses ?? []).filter((each) => !isTrainer(each))
   const exits = own.map((each) => toProblem({ ...each, state: each.lastState }))

@@ -1,4 +1,5 @@
-// Enqueues the objects that a change affects. Finished campaigns ignore nodes, and their model unless they were edited.
+// Enqueues the objects that a change affects. A change of a node wakes no finished campaign. A change of a model wakes
+// a finished campaign only if that campaign's spec was edited after its end.
 import { findCondition } from '#crds/common/find-condition.ts'
 import { listModelNames } from '#crds/device-profile/device-profile.ts'
 import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
@@ -43,7 +44,7 @@ const POD_BATCH_DELAY_MS = 1_000
  * Without batches, the work would grow with the square of their number.
  */
 const SITE_BATCH_DELAY_MS = 1_000
-/** A hub that merely restarts is usually back by then. */
+/** How long after losing the hub to update the profiles' status. A hub that merely restarts is usually back by then. */
 const HUB_OUTAGE_MS = 15_000
 
 /** Enqueues every object, then subscribes to the caches. Returns the unsubscribe function. */
@@ -65,7 +66,7 @@ export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
       // The cached object does not show whether our finalizer ran, so check every deletion for orphans.
       if (change.type === 'deleted') queues.orphans.add(orphanKey('model', change.object.metadata))
       wakeNameConflicts(caches, queues, { namespace, name })
-      // spec.retraining decides whether an edit of an ended campaign has an effect.
+      // Also wake ended campaigns that were edited: their SpecApplied condition depends on the model's spec.retraining.
       for (const each of caches.campaigns.values())
         if (usesModel(each, { namespace, name }) && (!hasEnded(each) || findCondition(each, 'SpecApplied')))
           queues.campaigns.add(toKey(each.metadata))
@@ -152,7 +153,7 @@ export function wakeOnHubChanges(caches: Caches, queues: Queues): HubListener {
       else if (change.kind === ChangeKind.SITE) queues.sites?.add(change.name)
       else wakeModel(caches, queues, change)
     },
-    // Only the hub wakes a profile for its collectors, so their status would stay as it was.
+    // Collectors report through the hub. Without this wake-up, a profile's status would not show that the hub is down.
     onDisconnect: () => {
       for (const { metadata, spec } of caches.profiles.values())
         if (spec.sensors?.length) queues.profiles.addAfter(toKey(metadata), HUB_OUTAGE_MS)

@@ -51,12 +51,13 @@ export function listAssignments(
   return {
     assignments: running.flatMap((campaign) => assign(sources, campaign, node) ?? []),
     running: running.map(({ uid }) => uid),
-    // A site that is admitted again must not hear that it has no models, only because it has not reported yet.
+    // Only sites with a collector need the models. Send them also before a site's first report, because a readmitted
+    // site would otherwise conclude that its models are gone.
     models: site.status?.version === undefined || site.status.collects ? listModels(sources, node) : [],
   }
 }
 
-/** The site does not say which models its actuators obey, so it learns of all that it serves. */
+/** Lists all models that the site serves, because the site does not report which of them drive its actuators. */
 function listModels({ models }: Sources, node: NodeView): NonNullable<Orders['models']> {
   return models
     .list()

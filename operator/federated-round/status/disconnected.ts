@@ -9,7 +9,7 @@ export function withDisconnectedNodes(
   { hub, now, campaign }: Observation,
 ): ConditionState {
   const report = hub.kind === 'known' ? hub.state.disconnected : undefined
-  // The hub does not announce the end of this wait if other nodes are still working.
+  // Check the time here, because the hub sends no change when this wait expires while other nodes are still working.
   if (!report || report.untilUnixMs <= now) return state
   const disconnected = {
     nodes: report.nodes.slice(0, MAX_NAMED_NODES),

@@ -9,7 +9,7 @@ import type { Observation } from '../types.ts'
 
 const TYPE = 'SpecApplied'
 
-/** Pods of releases up to 0.5.0 have no hash, and never count. */
+/** Whether the pod was created with other settings. Pods of releases up to 0.5.0 have no hash, and count as current. */
 const lacksEdit = ({ deleting, settingsHash }: PodView, wanted: string): boolean =>
   !deleting && (settingsHash ?? wanted) !== wanted
 
@@ -23,7 +23,7 @@ export function checkOutdatedPods({ campaign, pods, edgeControllers }: Observati
   return names.length === 0 ? undefined : campaignProblem('PodsOutdated', names.sort())
 }
 
-/** A pod that cannot run has no work to lose, and the edit is probably meant to repair it. */
+/** Returns the outdated pods that cannot run. Replacing them loses no work, and the edit is probably a fix. */
 export const findRepairablePods = ({ campaign, pods }: Observation): PodView[] =>
   pods.filter((pod) => pod.reason !== '' && lacksEdit(pod, hashPodSettings(campaign.spec)))
 
@@ -33,7 +33,7 @@ export function withIgnoredEdits(observed: Observation, status: FederatedRoundSt
   const { generation, spec, name } = campaign
   const current = hashFields(spec)
   const { finalSpec: stored = current, observedGeneration = generation } = campaign.status ?? {}
-  // Without a new generation, only an upgraded CRD or a restore can have changed the spec, by adding defaults.
+  // A spec that differs without a new generation was not edited: an upgraded CRD or a restore has added defaults.
   const mayBeEdited = generation > observedGeneration || findCondition(campaign, TYPE) !== undefined
   const finalSpec = mayBeEdited ? stored : current
   const fields = Object.keys({ ...finalSpec, ...current })

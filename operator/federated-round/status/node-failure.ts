@@ -10,7 +10,7 @@ import type { Observation } from '../types.ts'
 import { describeIssue, listParticipantIssues } from './participant-issues.ts'
 import { adviseOnDivergence } from './remedies.ts'
 
-/** Adds to the problem of an attempt the first node failure, or else a problem of a trainer, a pod or a node. */
+/** Appends a cause to `problem`: the first failure that a node reported, or else a trainer, pod or node issue. */
 export function withNodeFailure(observed: Observation, problem: Problem): Problem {
   const failing = getParticipantStates(observed).find(({ failureReason }) => failureReason !== '')
   const remedy = failing?.failureReason === 'TrainingDiverged' ? adviseOnDivergence(observed) : ''
@@ -34,7 +34,7 @@ function describeTrainerProblem(observed: Observation): string | undefined {
   return undefined
 }
 
-/** Adds the most telling entry of status.participants, if the nodes' problems explain this one. */
+/** If nodes can cause this problem, appends the entry of status.participants that is its most likely cause. */
 export function withFirstIssue<P extends Problem>(
   observed: Observation,
   problem: P,

@@ -185,8 +185,8 @@ function diagnoseDelay(facts: NodeFacts, round: RoundState): NodeProblem | undef
 }
 
 /**
- * The start time comes from the node's clock, so the time of creation counts too. A crashing pod keeps starting, and
- * must not look healthy each time.
+ * A silent pod counts as starting for CONNECT_MS after its container started, or after its creation in case the node's
+ * clock is wrong. A pod in a crash loop is always starting, so its last crash is reported.
  */
 function classifySilentPod(pod: PodView, now: number): NodeProblem {
   const times = pod.startedAt === undefined ? [] : [pod.startedAt, pod.createdAt]
