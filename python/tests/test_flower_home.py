@@ -1,4 +1,4 @@
-"""Starts the dry run as a program, because it changes the environment and adds an audit hook for good."""
+"""Runs the dry run in a subprocess, because it changes the environment and adds an audit hook that is never removed."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""Gives a dry run a temporary home directory, so that made-up weights do not replace results in the user's own.
+"""Gives a dry run a temporary home directory, so that its made-up weights cannot overwrite the user's saved results.
 
-It changes after Python has started, so shims such as pyenv's and the user's site-packages are found as usual.
+HOME changes after Python has started, so shims such as pyenv's and the user's site-packages are found as usual.
 """
 
 from __future__ import annotations
@@ -14,11 +14,11 @@ from itertools import chain, islice
 from pathlib import Path
 from typing import Any
 
-# Downloads stay shared. Hugging Face, PyTorch and most others use .cache.
+# Linked to the real home, to avoid new downloads. Hugging Face, PyTorch and most others use .cache.
 CACHES = (".cache", ".keras", ".torch", ".flwr", "tensorflow_datasets", "scikit_learn_data", "nltk_data")
-# The limits keep the start quick in a large home directory.
+# Limits on the directories that are recreated in the temporary home, so that a large home does not slow the start.
 MAX_DEPTH, MAX_DIRECTORIES = 3, 2000
-# The user's own home directory by the temporary one.
+# Maps each temporary home directory to the real one.
 _originals: dict[str, str] = {}
 
 
@@ -29,7 +29,7 @@ def enter_temporary_home(home: Path) -> None:
     for name in CACHES:
         if os.path.isdir(original / name):
             (home / name).symlink_to(original / name)
-    # Native code, such as torch.save, may write into a directory that the app does not create.
+    # Recreate the directories now, because the audit hook misses files that native code such as torch.save opens.
     levels = (iglob(f"{escape(str(original))}/{'*/' * depth}") for depth in range(1, MAX_DEPTH + 1))
     for directory in list(islice(chain.from_iterable(levels), MAX_DIRECTORIES)):
         (home / Path(directory).relative_to(original)).mkdir(exist_ok=True)
@@ -42,13 +42,13 @@ def enter_temporary_home(home: Path) -> None:
 
 
 def to_original(path: str) -> str:
-    """Returns what a path in the temporary home directory stands for. Any other string stays as it is."""
+    """Maps a path in the temporary home directory to the real one. Any other string stays as it is."""
     homes = [home for home in _originals if f"{path}/".startswith(f"{home}/")]
     return _originals[homes[0]] + path.removeprefix(homes[0]) if homes else path
 
 
 def _copy_on_open(event: str, arguments: tuple[Any, ...]) -> None:
-    """Supplies the user's directory when Python code opens a file in it, and a copy of the file for reading."""
+    """Before Python opens a file in the temporary home, recreates its directory and copies it from the real home."""
     if event != "open" or isinstance(arguments[0], int):
         return
     path = os.path.abspath(os.fsdecode(arguments[0]))

@@ -16,9 +16,9 @@ from itertools import islice
 from .._process import warn
 
 IN_OPEN = 0x20
-# A user has a limited number of watches. An app with more files than this lists their directory, which is an open too.
+# Linux limits a user's inotify watches. An app with more files lists their directory, which also counts as opening it.
 MAX_WATCHES = 256
-# Linux returns no part of an event, and the largest has a header of 16 bytes and a name of 256.
+# A read must have room for a whole inotify event. The largest has a header of 16 bytes and a name of 256.
 EVENT_BYTES = 272
 # What the app has done in this process: "read partition" and "opened data".
 observed: set[str] = set()
@@ -34,7 +34,7 @@ def watch_data() -> Iterator[None]:
         yield
         return
     try:
-        # The list is complete before the first watch, because listing opens the directories.
+        # List all paths before adding a watch. Otherwise our own listing would count as opening the data.
         for path in [data, *islice(iglob(f"{escape(data)}/**", recursive=True), MAX_WATCHES)]:
             libc.inotify_add_watch(events, os.fsencode(path), IN_OPEN)
         yield
