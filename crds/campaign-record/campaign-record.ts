@@ -25,12 +25,12 @@ const RecordedSpec = z.object({}).meta({ 'x-kubernetes-preserve-unknown-fields':
 
 const Campaign = z.object({
   name: ObjectName.describe('Name of the FederatedRound.'),
-  uid: z.string().max(64).describe('UID under which it ran. A restore does not change this field.'),
+  uid: z.string().max(64).describe('UID that the campaign had when it ran. A restore does not change it.'),
   createdAt: z.iso.datetime().describe('When it was created.'),
   task: z.string().max(32).describe('Training, Evaluation or Statistics.'),
   model: ObjectName.optional().describe('Name of its EdgeModel, which owns the record.'),
   copyOf: ObjectName.optional().describe('The campaign that retraining copied to create this one.'),
-  spec: RecordedSpec.describe('Its last spec, without omittedFields.'),
+  spec: RecordedSpec.describe("The campaign's last spec, without the fields listed in omittedFields."),
   omittedFields: z
     .array(z.string().max(256))
     .max(MAX_OMITTED_FIELDS)
@@ -47,7 +47,7 @@ const Best = BestStatus.extend({
           .string()
           .max(MAX_CLASS_NAME_LENGTH)
           .describe(
-            `Name of the class. One of more than ${MAX_CLASS_NAME_LENGTH} characters ends in an ellipsis.`,
+            `Name of the class. A name of over ${MAX_CLASS_NAME_LENGTH} characters is cut and ends in an ellipsis.`,
           ),
       }),
     )
@@ -57,7 +57,9 @@ const Best = BestStatus.extend({
 })
 
 const Statistics = StatisticsStatus.omit({ zones: true, omittedZones: true }).extend({
-  omittedZones: count('Zones of the result. All are omitted, because a zone may be one node.').optional(),
+  omittedZones: count(
+    'Number of zones in the result. The record omits them all, because a zone may be a single node.',
+  ).optional(),
   omittedGroups: count('Groups that did not fit.').optional(),
   omittedColumns: count('Columns that did not fit.').optional(),
 })
@@ -71,7 +73,9 @@ export const CampaignRecordSpec = z
     campaign: Campaign.describe('The FederatedRound.'),
     outcome: z
       .enum(['Running', 'Completed', 'Failed', 'Deleted'])
-      .describe('Running also covers a waiting or suspended campaign. Deleted: removed before it ended.'),
+      .describe(
+        'How the campaign ended. Running: it has not ended yet, which includes waiting and being suspended. Deleted: it was removed before it ended.',
+      ),
     reason: z.string().max(64).optional().describe('Reason of its Complete or Failed condition.'),
     startedAt: z.iso.datetime().describe('Start of round 1, or campaign.createdAt if that is unknown.'),
     endedAt: z.iso.datetime().optional().describe('When it ended. Omitted while it runs.'),
@@ -87,11 +91,13 @@ export const CampaignRecordSpec = z
         finished: count('All finished rounds: kept + thinned + missing.'),
         kept: count('Rounds in this record.'),
         thinned: count('Rounds that were dropped to fit the size limits.'),
-        missing: count('Rounds that neither hub nor status still had, as after an upgrade from 0.2.0.'),
+        missing: count('Rounds that both the hub and the status had lost, as after an upgrade from 0.2.0.'),
         stride: z
           .int()
           .min(1)
-          .describe('Multiples of this number are kept, and the first, best and last round.'),
+          .describe(
+            'The record keeps every Nth round, where N is this number. It also keeps the first, best and last round.',
+          ),
       })
       .describe('What became of the rounds.'),
     rounds: z.array(RecordedRound).max(MAX_RECORDED_ROUNDS).describe('The kept rounds, oldest first.'),

@@ -85,7 +85,9 @@ export const Conditions = listByType(Condition)
 
 export const withDetails = (details: z.ZodType<ProblemDetails>): z.ZodType<Condition[]> =>
   listByType(
-    Condition.extend({ details: details.optional().describe('Facts of the message, for programs.') }),
+    Condition.extend({
+      details: details.optional().describe('The facts of the message, in machine-readable form.'),
+    }),
   )
 
 export const ObservedGeneration = z

@@ -31,7 +31,7 @@ const On = z
     payload: Payload,
   })
   .meta(exactlyOne('atLeast'))
-  .describe('Sent when the prediction reaches the threshold or is the class.')
+  .describe('Sent when the prediction reaches switchOn.atLeast, or equals switchOn.class.')
 
 const Off = z
   .object({
@@ -41,7 +41,7 @@ const Off = z
   })
   .meta(exactlyOne('below'))
   .describe(
-    'Sent when the prediction falls below the threshold or is the class. Between the thresholds, and for other classes, the state is kept.',
+    'Sent when the prediction is less than switchOff.below, or equals switchOff.class. Between the thresholds, and for other classes, the state is kept.',
   )
 
 const SetPoint = z

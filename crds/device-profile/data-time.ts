@@ -40,7 +40,7 @@ export const DataTime = z
     )
       .optional()
       .describe(
-        'Notation of column for strftime, such as "%y%m%d_%H%M%S", if no format fits. Month names are English. %Z reads UTC and GMT, and takes any other name for timeZone.',
+        'strftime pattern of the time column, such as "%y%m%d_%H%M%S", for times that no format fits. Month names are English. %Z recognizes UTC and GMT, and treats any other zone name as timeZone.',
       ),
     timeZone: TimeZone.default('UTC').describe('IANA time zone of timestamps that have no offset.'),
   })
@@ -78,7 +78,9 @@ export const Calendar = z
     weekend: ColumnName.optional().describe(
       'Name of a column that is 1 on Saturday and Sunday, and otherwise 0.',
     ),
-    timeZone: TimeZone.optional().describe("Default: time.timeZone, or the sensor's timeZone, or UTC."),
+    timeZone: TimeZone.optional().describe(
+      "Time zone of these columns. Default: time.timeZone, the sensor's, or UTC.",
+    ),
   })
   .meta(
     validations(
@@ -96,7 +98,7 @@ export const Calendar = z
     ),
   )
   .describe(
-    "Derives input columns from each row's time, which for a step is its start. They hide stored columns of the same names. Requires time or sensor.",
+    "Derives input columns from each row's time. A row that combines a step has the time of the step's start. The derived columns hide stored columns of the same names. Requires time or sensor.",
   )
 
 const INSTANT =
@@ -107,7 +109,7 @@ export const Log = z
   .object({
     completeFrom: patternString(new RegExp(`^${INSTANT}$`), 25, INSTANT_EXAMPLE)
       .optional()
-      .describe('Time from which the log lacks no row. Default: always.'),
+      .describe('Time from which the log is complete. If unset, there is no such limit.'),
     completeUntil: patternString(
       new RegExp(`^(LastRow|FileTime|${INSTANT})$`),
       25,
@@ -115,14 +117,14 @@ export const Log = z
     )
       .optional()
       .describe(
-        'Time until which the log lacks no row. LastRow: its newest row that where keeps, except those dated after the file was written. FileTime: when its newest file was written, which copying may change. Default: LastRow.',
+        'Time until which the log is complete. LastRow: the time of the newest row that passes the filter in where; rows dated after the file was written do not count. FileTime: the time when the newest file was written, which copying the file may change. Default: LastRow.',
       ),
     lagSeconds: seconds(0, 31_536_000)
       .optional()
       .describe('How late a row may be entered. This is subtracted from completeUntil. Default: 0.'),
   })
   .describe(
-    "For a table from which an EdgeModel's outputs.later takes labels: the period that it covers. Samples whose wait is not within that period are skipped.",
+    "For a table from which an EdgeModel's outputs.later takes labels: the period that it covers. A sample is skipped unless the log covers all of the later.withinSeconds that follow it.",
   )
 
 export const LongForm = z
@@ -137,7 +139,7 @@ export const LongForm = z
       .max(31_622_400)
       .optional()
       .describe(
-        'For tags recorded at different times: the last value of each tag within a step forms one row. If unset, only values with identical timestamps do.',
+        'For tags recorded at different times: the last value of each tag within a step forms one row. If unset, only values with identical timestamps form a row.',
       ),
   })
   .meta(

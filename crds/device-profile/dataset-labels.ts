@@ -32,7 +32,7 @@ export const DatasetLabels = z
     type: z
       .enum(['Folder', 'Table', 'LabelStudio', 'Parquet', 'Masks', 'None'])
       .describe(
-        "Folder: a directory's name is the class of its files. Table: a file lists file names and labels. LabelStudio: the same, exported by Label Studio as JSON, JSON-MIN or CSV. Parquet: each row has an image or a recording and its labels, as on Hugging Face; this is the default for .parquet files if the model takes images or audio. Masks: each image has a PNG with the class of each pixel. None: no labels, as for an autoencoder.",
+        "Folder: a directory's name is the class of its files. Table: a file lists file names and labels. LabelStudio: such a list, exported by Label Studio as JSON, JSON-MIN or CSV. Parquet: each row has an image or a recording and its labels, as on Hugging Face; this is the default for .parquet files if the model takes images or audio. Masks: each image has a PNG with the class of each pixel. None: no labels, as for an autoencoder.",
       ),
     level: z
       .int()
@@ -40,12 +40,12 @@ export const DatasetLabels = z
       .max(16)
       .optional()
       .describe(
-        'Folder only: the directory that names the class. 1 is directly below hostPath; -1 holds the file. Default: the first directory that a wildcard of files matches.',
+        'Folder only: the directory that names the class. 1 is the directory directly below hostPath, and -1 is the directory that holds the file. Default: the first directory that a wildcard of files matches.',
       ),
     file: relativePath('labels.csv')
       .optional()
       .describe(
-        'Relative to hostPath. Table, required: the table of file names and labels. LabelStudio: the export; default: the newest one with a name such as project-1-at-2026-12-31-….json. Masks: the colors of the classes, as in labelmap.txt of CVAT or label_colors.txt of CamVid.',
+        'Path of a file, relative to hostPath. Type Table requires it, and reads file names and labels from it. For LabelStudio, it is the export, by default the newest one with a name such as project-1-at-2026-12-31-….json. For Masks, it lists the colors of the classes, like labelmap.txt of CVAT or label_colors.txt of CamVid.',
       ),
     fileColumn: z
       .string()
@@ -53,7 +53,7 @@ export const DatasetLabels = z
       .max(256)
       .optional()
       .describe(
-        'Table and LabelStudio: the column of file names. Parquet: that of the images or recordings. Default: a column with a name such as file, filename, path, image or id. If no listed path exists, the file name alone decides. A name that fits several files labels none.',
+        'Table and LabelStudio: the column of file names. Parquet: the column of images or recordings. Default: a column with a name such as file, filename, path, image or id. If none of the listed paths exists, files are matched by name alone. A name that matches several files labels none of them.',
       ),
     directory: relativePath('masks')
       .optional()
@@ -81,7 +81,7 @@ export const DatasetLabels = z
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['color'] })
       .optional()
       .describe(
-        "Masks only: the class of each color. Any other color has the value 255, which skips the mask unless it is in the EdgeModel's ignore.",
+        "Masks only: the class of each color. Any other color is read as 255. A mask with such a color is skipped, unless the EdgeModel's ignore lists 255.",
       ),
   })
   .meta(

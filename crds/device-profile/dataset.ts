@@ -154,7 +154,7 @@ export const Dataset = z
         "Label columns: one integer class from 0 for SoftmaxCrossEntropy, otherwise numbers. An array's name stands for all its elements. If unset, the EdgeModel's outputs name the label.",
       ),
     weightColumn: ColumnName.optional().describe(
-      'Column of sample weights, from 0 to 1e12, for losses, metrics and baselines. It is not a default input, and 0 skips a sample. A window has the weight of the row with its first label. Weights compare the samples of one node: the merge still counts samples, as do scales, Balanced class weights and anomaly thresholds. With privacy, metrics ignore the weights. Container trainers do not get them.',
+      'Column of sample weights, from 0 to 1e12, for losses, metrics and baselines. The column is not an input by default. A weight of 0 skips the sample. A window has the weight of the row with its first label. Weights matter only among the samples of one node. The merge, scales, Balanced class weights and anomaly thresholds count samples without their weights. With privacy, metrics ignore the weights. Container trainers do not get them.',
     ),
     csv: CsvSettings.optional(),
     sqlite: SqliteSettings.optional(),
@@ -183,7 +183,7 @@ export const Dataset = z
       .meta({ maxProperties: 8 })
       .optional()
       .describe(
-        'Keeps only the rows that have one of the listed values in each of these columns, such as { Quality: [Good] }. Case and a trailing .0 make no difference, and the values of columns do not apply. In a long table, the other rows are bad readings.',
+        'Keeps only the rows that have one of the listed values in each of these columns, such as { Quality: [Good] }. Case and a trailing .0 make no difference. Cells are compared before the replacements in columns[].values. With longForm, the rows that do not match count as bad readings.',
       ),
     time: DataTime.optional(),
     calendar: Calendar.optional(),
@@ -203,7 +203,7 @@ export const Dataset = z
       .max(1_000_000)
       .optional()
       .describe(
-        'Statistics tasks suppress bins, categories and groups with fewer rows on a node. A campaign can raise this floor but not lower it. Default: 10.',
+        'Statistics tasks suppress the bins, categories and groups that have fewer rows than this on a node. A campaign can raise this floor but not lower it. Default: 10.',
       ),
   })
   .meta(

@@ -69,7 +69,7 @@ const count = (description: string) => z.int().min(0).describe(description)
 const sourceFields = {
   name: z.string().max(63).describe('Its name in the spec.'),
   collectors: count('Connected collectors that run it.'),
-  failing: count('Those of them that report a problem with it.'),
+  failing: count('Connected collectors that report a problem with it.'),
 }
 
 const LOST_READINGS =
@@ -111,7 +111,7 @@ const collectorFields = {
           .string()
           .max(253)
           .optional()
-          .describe('The sensor, actuator or offered model, if it is about one.'),
+          .describe('The sensor, actuator or offered model that has the problem.'),
         reason: z
           .string()
           .max(64)

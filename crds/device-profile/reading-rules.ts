@@ -17,7 +17,7 @@ export const BAD_READING_FIELDS = {
     .enum(['Skip', 'Hold'])
     .optional()
     .describe(
-      "Skip: a bad reading ends the held value, and a sample without a value is skipped unless the EdgeModel's missing fills it. Hold: the last good value stays, up to carryForwardSeconds. Default: Skip.",
+      "What happens after a bad reading. Skip: the last good value is no longer carried forward, and a sample without a value is skipped unless the EdgeModel's field missing fills it. Hold: the last good value is still carried forward, up to carryForwardSeconds. Default: Skip.",
     ),
 }
 
@@ -75,7 +75,7 @@ const Column = z
     carryForwardSeconds: seconds(1, 31_536_000)
       .optional()
       .describe(
-        "For values written only on change: a row without the value reuses its group's last one, up to this age. With Count, it limits how long a group's silence is filled with 0. Requires time.",
+        "For values written only on change: a row without the value reuses its group's last one, up to this age. With aggregate Count, a group that has no readings gets counts of 0 for at most this long. Requires time.",
       ),
     aggregate: Aggregate.optional().describe(
       'How the values within a step are combined. Default: Mean, but Last for categories, classes, labels with ignore, and longForm.stepSeconds.',
@@ -109,7 +109,7 @@ export const PREPARATION_FIELDS = {
     .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
     .optional()
     .describe(
-      "Columns that are read like a sensor's properties. A missing value in them does not fail the node, and on, off, yes and no are numbers.",
+      "Rules for reading single columns, like those for a sensor's properties. In a listed column, a missing value does not fail the node, and the words on, off, yes and no are read as numbers.",
     ),
   stepSeconds: z
     .number()
@@ -123,7 +123,7 @@ export const PREPARATION_FIELDS = {
     .boolean()
     .optional()
     .describe(
-      'Whether a step or time without any valid reading gets a row of held values and zero counts. A sensor stores no such row. Default: true.',
+      'If true, a step or timestamp without any valid reading still gets a row, with carried-forward values and counts of 0. Set false to get the same rows as from a sensor. Default: true.',
     ),
 }
 

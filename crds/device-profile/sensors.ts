@@ -93,7 +93,7 @@ const Property = z
 const Quality = z
   .object({
     field: FieldPath.describe(
-      "Name of the flag beside each property's field, such as q, or else its path in the message.",
+      "Name of the quality flag beside each property's field, such as q. If no such field is there, this is the flag's path in the message.",
     ),
     good: z
       .array(z.string().min(1).max(64))
@@ -159,7 +159,7 @@ const Sensor = z
       .optional()
       .describe('Payload format; JSON includes single values. If unset, detected per message, except JPEG.'),
     batch: FieldPath.optional().describe(
-      "Field of a JSON message that holds a list of readings. A top-level list and Telegraf's metrics need no setting, but . makes each entry of a top-level list a reading of its own. The paths of device and timestamp fall back to the enclosing message.",
+      "Field of a JSON message that holds a list of readings. A top-level list and Telegraf's field metrics are detected without this setting. Set it to a single dot to force each entry of a top-level list to be a separate reading. If an entry lacks device or timestamp, they are read from the enclosing message.",
     ),
     quality: Quality.optional(),
     requestRebirth: z

@@ -29,8 +29,8 @@ const count = (description: string) => z.int().min(0).describe(description)
 export const TwinsStatus = z
   .object({
     total: count('Twins on the hub: one for each device, data set and node.'),
-    stale: count('Those of them whose node is not connected.'),
-    predicted: count('Those of them that have a prediction.'),
+    stale: count('Twins whose node is not connected.'),
+    predicted: count('Twins that have a prediction.'),
     silentNodes: count('Nodes that should report but are not connected. Their twins are stale or missing.'),
     dropped: z
       .record(z.string().max(63), z.int().min(0))
@@ -40,5 +40,5 @@ export const TwinsStatus = z
         'Updates that the hub has dropped since it started, by reason. Updated at least whenever a count doubles.',
       ),
   })
-  .describe('The twins of the data sets with report.')
+  .describe('Counts of the twins of all data sets that set the field report.')
 export type TwinsStatus = z.output<typeof TwinsStatus>

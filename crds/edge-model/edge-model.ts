@@ -76,11 +76,11 @@ const Version = z.object({
     .max(512)
     .optional()
     .describe(
-      'What an imported file lacks that a campaign would have learned, or how its quantization differs.',
+      'A warning about an imported file: it lacks something that a campaign would have learned, or its quantization differs.',
     ),
   createdAt: z.iso.datetime().describe('Time of publication.'),
   federatedRound: z.string().max(64).optional().describe('UID of the FederatedRound that produced it.'),
-  round: z.int().min(1).optional().describe('Round of that campaign.'),
+  round: z.int().min(1).optional().describe('Round of the campaign that produced this version.'),
   participants: z
     .int()
     .min(0)
@@ -105,7 +105,7 @@ const Version = z.object({
 
 const AgentAttention = z.object({
   node: z.string().max(253).describe('Name of the node.'),
-  details: ParticipantDetails.pick({ isSite: true }).optional().describe('Facts for programs.'),
+  details: ParticipantDetails.pick({ isSite: true }).optional().describe('Machine-readable details.'),
   version: z.int().min(0).describe('Version that the agent has loaded; 0 for none.'),
   reason: z
     .string()
@@ -122,7 +122,7 @@ const PersonalizationStatus = z
       .int()
       .min(0)
       .optional()
-      .describe('Nodes counted in global that trained their own parameters but cannot use them.'),
+      .describe('Nodes that serve the global model because they cannot use the parameters they trained.'),
     rejections: z
       .array(
         AgentAttention.extend({
@@ -136,7 +136,7 @@ const PersonalizationStatus = z
       )
       .max(10)
       .optional()
-      .describe('The first of those nodes.'),
+      .describe('Up to ten of the nodes that cannot use their own parameters.'),
   })
   .describe(
     'The models that nodes serve, as last reported. Present if a campaign has personalization.serve: Personalized.',
@@ -154,7 +154,7 @@ export const EdgeModelStatus = z
       .max(16)
       .optional()
       .describe(
-        'VERSION column, such as v4: the latest version or, with spec.rollout, the target of the fleet.',
+        'VERSION column, such as v4: the latest version or, with spec.rollout, the version that the nodes should reach.',
       ),
     updated: z
       .string()
@@ -205,7 +205,7 @@ export const EdgeModelStatus = z
       .record(z.string().max(64), z.int().min(1))
       .meta({ maxProperties: MAX_UNLISTED_REASONS })
       .optional()
-      .describe('Number of the nodes that do not fit in `agents`, for the most frequent reasons.'),
+      .describe('Nodes that do not fit in `agents`, counted for each of the most frequent reasons.'),
     personalization: PersonalizationStatus.optional(),
     source: SourceStatus.optional(),
     history: HistoryStatus.optional(),

@@ -99,7 +99,7 @@ const Input = z
       .max(256)
       .optional()
       .describe(
-        "Makes this input a mask, such as attention_mask. It names the entry whose first column is padded, and is 1 for that column's values and 0 for its padding. If the data has a column with this input's name, that column is used.",
+        "Makes this input a mask, such as attention_mask. Name the entry of inputs whose first column is padded. The mask is 1 for that column's values and 0 for its padding. If the data has a column with this input's name, that column is used.",
       ),
   })
   .meta(

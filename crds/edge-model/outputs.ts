@@ -9,7 +9,7 @@ import { LabelPadding, labelPaddingRule } from './padding.ts'
 const Later = z
   .object({
     dataset: ObjectName.describe(
-      'Data set in the same DeviceProfile that has the labels, such as inspection results or work orders. Each of the two is a sensor, or a table with time whose groupBy names the device.',
+      "Data set in the same DeviceProfile that has the labels, such as inspection results or work orders. Both this data set and the campaign's must be a sensor, or a table that sets time and whose groupBy names the device.",
     ),
     withinSeconds: seconds(1, 31_536_000).describe(
       'The label comes from the first row for the same device within this time after the sample ends.',
@@ -20,7 +20,7 @@ const Later = z
       .max(256)
       .optional()
       .describe(
-        'Instead of column: the label that every row gives, for a log that lists only events such as failures.',
+        'For a log that lists only events, such as failures: the label that each of its rows stands for. Set it instead of column.',
       ),
     otherwise: z
       .string()
@@ -89,7 +89,7 @@ const Output = z
       .max(100_000)
       .optional()
       .describe(
-        'Forecast horizon: the label is taken this many rows after the last input row. If unset, from that row itself.',
+        'Forecast horizon: the label is taken this many rows after the last input row. If unset, the label is taken from the last input row.',
       ),
     steps: z
       .int()
@@ -104,7 +104,7 @@ const Output = z
       .meta({ 'x-kubernetes-list-type': 'set' })
       .optional()
       .describe(
-        'Values of the label column, or directory names of a folder of images or recordings, in class order from 0. Rows with other values are rejected on the node. With below: the class names.',
+        'Values of the label column, or directory names of a folder of images or recordings, in class order from 0. Rows with other values are rejected on the node. If outputs[].below is set, this list names the classes that its thresholds form.',
       ),
     below: z
       .array(z.number().min(-1e15).max(1e15))
@@ -126,7 +126,7 @@ const Output = z
       .meta(DISTINCT_NUMBERS)
       .optional()
       .describe(
-        'Label values that count in neither loss nor metrics, such as -100 for padding or 255 for unlabeled pixels. Applies before below. A sample whose labels are all ignored is skipped.',
+        'Label values that count in neither loss nor metrics, such as -100 for padding or 255 for unlabeled pixels. Values are ignored before the thresholds of outputs[].below apply. A sample whose labels are all ignored is skipped.',
       ),
     padding: LabelPadding.optional(),
     reconstruct: z

@@ -9,10 +9,10 @@ export const LabelPadding = z
       .enum(['Reject', 'Cut'])
       .default('Reject')
       .describe(
-        'Reject: a node with a longer list does not train, and such an inference request fails. Cut: keep its start, and report that.',
+        'Reject: a node with a longer list does not train, and such an inference request fails. Cut: only the start of a longer list is kept, and the cut is reported.',
       ),
   })
-  .describe('Fills up lists of labels at their end, with a value of ignore.')
+  .describe('Pads lists of labels at their end, with a value that is listed in ignore.')
 
 export const Padding = LabelPadding.extend({
   value: z
@@ -22,7 +22,7 @@ export const Padding = LabelPadding.extend({
     .optional()
     .describe("The padding token, or a category's index. Default: 0."),
 }).describe(
-  'Fills up lists of different lengths at their end, in JSON lines, Parquet and Arrow files and in inference requests. With scale or missing, padding is a missing value: no mean counts it, and the model gets 0 after scaling, or what missing imputes.',
+  'Fills up lists of different lengths at their end, in JSON lines, Parquet and Arrow files and in inference requests. If the column sets scale or missing, the padding counts as missing values and is left out of means. The model then gets the value that missing imputes, or else 0 after scaling.',
 )
 
 const hasType = (field: string, none: string): string =>

@@ -8,25 +8,25 @@ const Guarantee = z.object({
     .string()
     .max(32)
     .describe(
-      'Nodes, Rows or Groups. Rounds under Nodes count for the rows or groups that other campaigns protected.',
+      'The protected unit: Nodes, Rows or Groups. If other campaigns protected rows or groups, rounds under a Nodes guarantee count toward that total.',
     ),
   groupBy: ProtectedColumns,
-  epsilon: z.number().min(0).describe('Privacy loss of all these rounds together.'),
-  delta: z.number().min(0).describe('The smallest delta of those campaigns.'),
+  epsilon: z.number().min(0).describe('Total privacy loss of the rounds that the version depends on.'),
+  delta: z.number().min(0).describe('The smallest delta among the campaigns that epsilon covers.'),
   rounds: z
     .int()
     .min(1)
-    .describe('Rounds that the version depends on. With BestRound, all that were compared.'),
+    .describe('Rounds that the version depends on. With BestRound, all compared rounds count.'),
 })
 
 const Ancestor = z.object({
   model: z.string().max(507).describe('NAMESPACE/NAME of the EdgeModel that has the ancestor.'),
-  version: z.int().min(1).describe('Its version there.'),
+  version: z.int().min(1).describe("The ancestor's version number in that EdgeModel."),
   reason: z
     .string()
     .max(32)
     .describe(
-      'Trained: by a campaign without a guarantee. Imported: a file that may derive from earlier trained versions. OtherUnit: for another unit than an ancestor on the same data set. Unknown: the hub has no record of its training.',
+      "Why the version is not covered. Trained: a campaign without a guarantee trained it. Imported: its file may derive from earlier trained versions. OtherUnit: its guarantee protects a different unit than an ancestor's guarantee on the same data set. Unknown: the hub has no record of its training.",
     ),
 })
 
@@ -35,12 +35,14 @@ export const PrivacyStatus = z
     guarantees: z
       .array(Guarantee)
       .max(32)
-      .describe('For each data set and unit, composed over the version and its ancestors.'),
+      .describe('One total for each data set and protected unit, over the version and its ancestors.'),
     unprotected: z
       .array(Ancestor)
       .max(8)
       .optional()
-      .describe('The newest of the version and its ancestors whose training the guarantees do not cover.'),
+      .describe(
+        'This version or its ancestors, if the guarantees do not cover their training. Only the newest are listed.',
+      ),
     metricError: z
       .number()
       .min(0)

@@ -19,9 +19,9 @@ export const Quantization = z
       .boolean()
       .optional()
       .describe(
-        'Also offers forms that no node has evaluated, as after privacy or a container trainer. Default: false.',
+        'If true, devices also get quantized forms that no node has evaluated. Nodes evaluate none if the campaign has privacy or a container trainer. Default: false.',
       ),
   })
   .describe(
-    'For a quantized .tflite source: when devices get the form of a trained version. Otherwise they get the last good form. A change applies to later versions.',
+    "For a quantized .tflite source: the check that a trained version's quantized file (its form) must pass before devices get it. If it fails, devices get the last good form. A change applies only to later versions.",
   )

@@ -42,7 +42,7 @@ export const Recovery = z
     ),
   )
   .describe(
-    'Resolves `HubDataLost` and `AdoptionRequired`. Each field names its target, so it is safe to leave in Git.',
+    'Resolves `HubDataLost` and `AdoptionRequired`. Each field names the UID or the versions that it applies to, so it is safe to leave in Git.',
   )
 
 export const HistoryStatus = z

@@ -23,7 +23,7 @@ export const Retraining = z
           .min(1)
           .max(100)
           .describe(
-            "Percentage of serving nodes whose predictions must differ from the version's first period.",
+            "Percentage of serving nodes that must have drifted. A node has drifted if its predictions differ from those in the version's first period.",
           ),
         periodSeconds: seconds(60, 2_678_400)
           .optional()
@@ -55,7 +55,7 @@ export const Retraining = z
 
 export const RetrainingStatus = z
   .object({
-    nextTime: z.iso.datetime().optional().describe('Time of the next scheduled copy.'),
+    nextTime: z.iso.datetime().optional().describe('When the schedule starts the next campaign.'),
     driftedNodes: z
       .int()
       .min(0)
@@ -70,7 +70,7 @@ export const RetrainingStatus = z
         message: z.string().max(512).describe('Why it was created or skipped.'),
       })
       .optional()
-      .describe('The last copy.'),
+      .describe('The last campaign that retraining created or skipped.'),
   })
   .describe('State of automatic retraining. Set only with spec.retraining.')
 export type RetrainingStatus = z.output<typeof RetrainingStatus>

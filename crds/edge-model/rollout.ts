@@ -118,7 +118,7 @@ export const Rollout = z
       .optional()
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['metric'] })
       .describe(
-        'Checks that the version must pass in each step. A failure rolls back all nodes. ONNX only: with safetensors, they block the rollout.',
+        'Checks that the version must pass in each step. A failure rolls back all nodes. Gates need an ONNX model, and block the rollout of a safetensors model.',
       ),
     maxFailedNodes: countOrPercentage(0)
       .default(0)
@@ -133,7 +133,7 @@ export const Rollout = z
     progressDeadlineSeconds: seconds(1, 31536000)
       .default(86400)
       .describe(
-        'Seconds until an unfinished step is reported as stalled. It continues if results still arrive. Pauses, windows, confirmations, soak times and outages of the hub do not count.',
+        'Seconds until an unfinished step is reported as stalled. A stalled step still continues if results arrive. Pauses, windows, confirmations, soak times and outages of the hub do not count.',
       ),
     windows: z
       .array(TimeWindow)
@@ -164,7 +164,7 @@ const GateStatus = z.object({
     .min(0)
     .max(1)
     .describe('Lower confidence bound on the share of bad responses: failed, slow, disagreeing or wrong.'),
-  high: z.number().min(0).max(1).describe('Upper confidence bound.'),
+  high: z.number().min(0).max(1).describe('Upper confidence bound on the share of bad responses.'),
   value: z
     .number()
     .optional()
@@ -221,7 +221,9 @@ export const RolloutStatus = z
       .max(1024)
       .optional()
       .describe('Reason for the last rejection or abort. Kept while later versions roll out.'),
-    rejection: Rejection.optional().describe('The rejection that RolledOut reports, or else the last one.'),
+    rejection: Rejection.optional().describe(
+      'The rejection that the condition RolledOut reports, or else the last one.',
+    ),
     gates: z.array(GateStatus).max(METRICS.length).optional().describe('Gate results for the candidate.'),
     heldNodes: z.int().min(0).describe('Serving nodes that are held at their current version.'),
   })

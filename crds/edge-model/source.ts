@@ -15,7 +15,7 @@ export const Source = z
       .max(2147483647)
       .optional()
       .describe(
-        'Set a number that you have not used before to read the source again, after its tag has moved or its content has changed. Only a changed ConfigMap is reported, in the condition SourceCurrent.',
+        'Set a number that you have not used before to read the source again, after its tag has moved or its content has changed. The condition SourceCurrent reports changed content only for a ConfigMap.',
       ),
     force: z
       .boolean()
@@ -34,7 +34,7 @@ export const Source = z
     ),
   )
   .describe(
-    'A single ONNX file with embedded float32 parameters and standard operators only, a TensorFlow Lite file (float32 or quantized), or a safetensors file for a container trainer. The format is detected from the content. A change makes the next version. If unset, the model waits for a push.',
+    'A single ONNX file with embedded float32 parameters and standard operators only, a TensorFlow Lite file (float32 or quantized), or a safetensors file for a container trainer. The format is detected from the content. Changing the source creates the next version. If unset, the model has no version until you push a file.',
   )
 
 export const Promotion = z
@@ -70,7 +70,7 @@ export const OriginStatus = z
     digest: z.string().max(71).describe('sha256 of the file as it was supplied.'),
   })
   .describe(
-    'Where an imported version comes from. Absent for a trained one, and if 0.2.0 or older stored it.',
+    'Where an imported version comes from. Absent for a trained version, and for one that Tributary 0.2.0 or older stored.',
   )
 
 export const ImportsStatus = z
@@ -79,8 +79,8 @@ export const ImportsStatus = z
       sourceId: SourceId.optional().describe('Hash of the spec.source. Absent for a push.'),
       digest: z.string().max(71).optional().describe('sha256 of the file. Absent if it was not read.'),
       version: z.int().min(1).optional().describe('The version that has the file.'),
-      duplicate: z.boolean().optional().describe('True if that version existed before.'),
+      duplicate: z.boolean().optional().describe('True if an existing version already had the file.'),
     }),
   )
   .max(50)
-  .describe('The first and the latest imports, so that a hub that has lost its volume does not repeat one.')
+  .describe('The first and the latest imports. They keep a hub that lost its volume from importing again.')

@@ -45,7 +45,7 @@ export const Aggregation = z
     maxSamples: BOUNDS.maxSamples
       .optional()
       .describe(
-        'An update weighs at most as much as this many samples, whatever its node claims. Unlimited if unset.',
+        "Limits an update's weight in the merge. If a node claims more samples than this, only this many count. Unlimited if unset.",
       ),
   })
   .prefault({})

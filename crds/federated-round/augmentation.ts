@@ -40,5 +40,5 @@ export const Augmentation = z
       .describe('Audio: changes the level by up to this much, up or down.'),
   })
   .describe(
-    'Random changes to training samples, drawn from the seed. They apply in the order of these fields, before normalization. Evaluation uses none. All but horizontalFlip prevent caching the features of a frozen backbone during training.',
+    'Random changes to training samples, drawn from the seed. They apply in the order of these fields, before normalization. Evaluation uses none. With any change other than horizontalFlip, training cannot cache the features of a frozen backbone.',
   )

@@ -2,14 +2,14 @@
 import * as z from 'zod'
 
 const Note = z.object({
-  message: z.string().max(512).describe('A guess or warning from the reader.'),
+  message: z.string().max(512).describe('A guess that a node made while reading its data, or a warning.'),
   count: z.int().min(1).describe('Number of nodes with this note.'),
-  node: z.string().max(253).describe('First such node, by name.'),
+  node: z.string().max(253).describe('The first node with this note, in order of name.'),
 })
 
 const Dropping = z.object({
   node: z.string().max(253).describe('Name of the node.'),
-  message: z.string().max(512).describe('Dropped share, and counts by reason.'),
+  message: z.string().max(512).describe('The share of its data that the node dropped, and counts by reason.'),
 })
 
 export const DataStatus = z
@@ -26,6 +26,6 @@ export const DataStatus = z
       ),
     notes: z.array(Note).max(10).optional().describe('The most frequent notes.'),
     droppingNodes: z.int().min(1).optional().describe('Nodes that drop more than 1 % of their data.'),
-    dropping: z.array(Dropping).max(50).optional().describe('The first 50 such nodes, by name.'),
+    dropping: z.array(Dropping).max(50).optional().describe('The first 50 of droppingNodes, by name.'),
   })
   .describe('Data statistics summed over the nodes of recent rounds, reported with each evaluation.')

@@ -25,7 +25,7 @@ export const Evaluators = z
       .boolean()
       .optional()
       .describe(
-        "If true, a round is published only if its until.metric, or else its loss, beats that of the base version on the evaluators' data. Without both scores, it is not published.",
+        "If true, a round is published only if its until.metric, or else its loss, beats that of the base version on the evaluators' data. If either score is missing, the round is not published.",
       ),
     unprotected: z
       .boolean()
@@ -67,7 +67,7 @@ export const EvaluatorScores = z
       .boolean()
       .optional()
       .describe(
-        "True if an evaluator's score is missing or its data has changed. These metrics then decide nothing.",
+        "True if an evaluator's score is missing or its data has changed. chooseRound and mustImprove then do not use these metrics.",
       ),
   })
   .describe('The scores of the nodes that only evaluate.')
@@ -80,7 +80,7 @@ export const EvaluatorsStatus = EvaluatorScores.extend({
   improved: z
     .boolean()
     .optional()
-    .describe('Whether the round beats the base version in metricName. Unset without both scores.'),
+    .describe('Whether the round beats the base version in metricName. Unset if either score is missing.'),
   choseRound: z
     .boolean()
     .optional()
@@ -96,6 +96,6 @@ export const EvaluatorsStatus = EvaluatorScores.extend({
     .optional()
     .describe("Metrics that are undefined, and notes on the evaluators' data."),
 }).describe(
-  "The evaluators' scores of the newest finished round; once the campaign has chosen an earlier one as its result, of that round.",
+  "The evaluators' scores of the newest finished round. If the campaign has chosen an earlier round as its result, they describe that round instead.",
 )
 export type EvaluatorsStatus = z.output<typeof EvaluatorsStatus>

@@ -54,7 +54,7 @@ const Completion = z
       .max(100)
       .default(3)
       .describe(
-        'Total attempts per round before the campaign fails with QuorumNotReached. Accepted updates carry over; one extra attempt is made if the quorum was reached after the last one.',
+        'Total attempts per round before the campaign fails with QuorumNotReached. Accepted updates carry over to the next attempt. If the quorum is reached only after the last attempt, the round gets one more.',
       ),
   })
   .prefault({})

@@ -42,7 +42,7 @@ const Controller = z
     lostAfterSeconds: seconds(0, 604800)
       .default(60)
       .describe(
-        'Seconds that the node may be not Ready, with the controller also disconnected from the hub, before the controller is considered lost. Kubernetes needs about 50 s to notice an unreachable node. A deleted node is lost immediately. A pod that cannot start (image pull failure, crash loop) gets the same timeout, at least a minute, doubled in each epoch up to an hour.',
+        'A controller counts as lost after this many seconds in which its node is not Ready and it is disconnected from the hub. Kubernetes needs about 50 s to notice an unreachable node. A deleted node is lost immediately. A pod that cannot start (image pull failure, crash loop) gets the same timeout, but at least a minute. That timeout doubles with each new placement, up to an hour.',
       ),
     whenLost: z
       .enum(['Replace', 'UseHub'])

@@ -16,7 +16,7 @@ const Selection = z
       ),
   })
   .describe(
-    'How nodes are drawn. Nodes that cannot make the deadline are left out; those whose link would suffice are probed now and then. If unset, the draw is random and includes them.',
+    'How nodes are drawn. If set, rounds skip the nodes that are expected to miss the deadline. A skipped node whose link is fast enough is probed, that is, asked again now and then. If unset, the draw is random and includes slow nodes.',
   )
 
 export const Participants = z
@@ -36,7 +36,7 @@ export const Participants = z
       .max(10000)
       .optional()
       .describe(
-        'Maximum nodes per round, apart from overProvision and probes, sampled again each round; with FedBuff, maximum concurrent nodes. Default: every matching Ready node.',
+        'Maximum number of nodes that are drawn for each round. overProvision and probes of slow nodes can add more. With FedBuff, the maximum number of nodes that train at once. Default: every matching Ready node.',
       ),
     overProvision: z
       .number()
@@ -44,7 +44,7 @@ export const Participants = z
       .max(3)
       .optional()
       .describe(
-        'Asks this many times perRound nodes, rounded up. The round closes with the first perRound updates. If unset, the round waits for every node that it asked.',
+        'Factor by which a round asks more nodes than perRound, rounded up: with 1.3 and perRound 10, it asks 13. The round closes with the first perRound updates. If unset, the round waits for every node that it asked.',
       ),
     selection: Selection.optional(),
     minCharge: patternString(/^([1-9][0-9]?|100)%$/, 4, 'a percentage from 1% to 100%')
@@ -56,7 +56,7 @@ export const Participants = z
       .max(100)
       .optional()
       .describe(
-        'A node is no longer drawn once this many of its updates were rejected. A round counts at most ten per node. Unlimited if unset.',
+        'A node is no longer drawn once this many of its updates were rejected. At most ten rejections count per node and round. Unlimited if unset.',
       ),
     readmit: Readmit.optional(),
     windows: z
@@ -66,7 +66,7 @@ export const Participants = z
       .optional()
       .meta({ 'x-kubernetes-list-type': 'atomic' })
       .describe(
-        'When rounds may run. A round starts only if its deadlines end within the window or, if the window is too short for that, in its first half. Windows that touch or overlap count as one. If unset, at any time.',
+        'When rounds may run. A round starts only if its deadlines end within the window. If the window is too short for that, a round may start in the first half of the window. Windows that touch or overlap count as one. If unset, at any time.',
       ),
   })
   .meta(

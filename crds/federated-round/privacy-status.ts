@@ -19,14 +19,14 @@ export const GuaranteeStatus = z
     spentEpsilon: z.number().min(0).describe('Epsilon of the rounds in spentRounds, rounded up.'),
     spentRounds: count('Rounds that have been merged (Nodes) or assigned to nodes (Rows).'),
     epsilon: z.number().describe('Epsilon after maxRounds rounds, from the spec.'),
-    delta: z.number().describe('Delta of both epsilons, from the spec.'),
+    delta: z.number().describe('The delta that epsilon and spentEpsilon hold for, from the spec.'),
     noiseMultiplier: z
       .number()
       .describe(
         'Standard deviation of the noise divided by the clipping norm, per round (Nodes) or step (Rows).',
       ),
   })
-  .describe('Differential privacy of this campaign alone. A version and a PrivacyBudget add up campaigns.')
+  .describe('Differential privacy of this campaign alone. Versions and PrivacyBudgets show totals.')
 export type GuaranteeStatus = z.output<typeof GuaranteeStatus>
 
 export const MAX_GROUPS = 32
@@ -39,7 +39,7 @@ const Group = z.object({
   members: count('Nodes in the group.'),
   counted: count("Members whose updates are in the group's sum."),
   clampedValues: count(
-    'Changes that were cut off at maxChange, which is then too small. Omitted if there are none, or a guarantee hides them.',
+    'Number of parameter changes that were clamped to maxChange. If there are any, maxChange is too small. Omitted if there are none, or if a guarantee hides the number.',
   ).optional(),
 })
 

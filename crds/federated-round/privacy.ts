@@ -16,7 +16,7 @@ const Rows = z
       .max(1)
       .optional()
       .describe(
-        "Share of a node's samples or groups in each step. A round has training.epochs / samplingRate steps. Every node divides by training.batchSize, so a larger node moves the model further, and no node is too small.",
+        "Share of a node's samples or groups in each step. A round has training.epochs / samplingRate steps. Every node divides a step's summed gradients by training.batchSize, so a node with more samples moves the model further. Nodes need no minimum number of samples.",
       ),
     groupBy: BOUNDS.groupBy
       .meta({ 'x-kubernetes-list-type': 'atomic' })
@@ -27,7 +27,7 @@ const Rows = z
     minRows: BOUNDS.minRows
       .optional()
       .describe(
-        'In place of samplingRate, treats every node like one with this many training samples, after the holdout. A node with fewer fails with DatasetTooSmall. A higher value needs less noise.',
+        'Older alternative to samplingRate. Every node is treated as if it had this many training samples, not counting held-out ones. A node with fewer fails with DatasetTooSmall. A higher value needs less noise.',
       ),
   })
   .meta(
@@ -60,12 +60,12 @@ const Guarantee = z
       'Probability that the bound fails. Choose it well below 1 / the number of nodes or rows.',
     ),
     maxRounds: BOUNDS.maxRounds.describe(
-      'Rounds that the noise is calibrated for; the limit of spec.rounds.',
+      'Rounds that the noise is calibrated for. spec.rounds cannot exceed it.',
     ),
     maxMetric: BOUNDS.norm
       .optional()
       .describe(
-        'Only one metric is released. If unset, it is accuracy. If set, it is until.metric, or else loss, with values clamped to 0…maxMetric.',
+        'Upper bound on each value that enters the metric; values are clamped to 0…maxMetric. A campaign with a guarantee reports only one metric. If maxMetric is set, that metric is until.metric, or else loss. If unset, it is accuracy.',
       ),
     rows: Rows.optional(),
   })

@@ -26,8 +26,8 @@ export const RejectionsStatus = z
     z.object({
       node: z.string().max(253).describe('Name of the node.'),
       count: z.int().describe('Number of its updates that were rejected in this campaign.'),
-      round: z.int().describe('Round of the last one.'),
-      reason: z.string().max(64).describe('Why the last one was rejected, in CamelCase.'),
+      round: z.int().describe('Round of its last rejected update.'),
+      reason: z.string().max(64).describe('Why its last update was rejected, in CamelCase.'),
       message: z.string().max(512).describe('Human-readable details.'),
     }),
   )

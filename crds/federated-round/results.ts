@@ -16,9 +16,15 @@ const ClassName = z.string().max(256).describe('Name of the class, or its index 
 
 const ClassMetrics = z.object({
   name: ClassName,
-  support: count('Labels of this class.'),
-  precision: z.number().optional().describe('Share of correct predictions. Omitted if never predicted.'),
-  recall: z.number().optional().describe('Share of labels that were found. Omitted without labels.'),
+  support: count('Number of evaluated labels that have this class.'),
+  precision: z
+    .number()
+    .optional()
+    .describe('Share of the predictions of this class that were correct. Omitted if it was never predicted.'),
+  recall: z
+    .number()
+    .optional()
+    .describe('Share of the labels of this class that the model found. Omitted if it has no labels.'),
 })
 
 export const ConfusionRow = z.object({
@@ -26,7 +32,7 @@ export const ConfusionRow = z.object({
   predicted: z
     .array(z.int().min(0))
     .max(MAX_CONFUSION_CLASSES)
-    .describe('Labels of this class by predicted class, in the order of the rows.'),
+    .describe("How often this true class was predicted as each class, in the order of the matrix's rows."),
 })
 
 const NodeValue = z.object({ node: NodeName, value: z.number().describe('Its value of the metric.') })
@@ -41,7 +47,7 @@ const Spread = z.object({
 export const Baseline = z.object({
   type: z.string().max(63).describe('MostFrequentClass, NoChange or Mean.'),
   metrics: Metrics.describe(
-    'Its metrics on the same samples. A baseline has no loss, and Mean has no meanAbsoluteError.',
+    "The baseline's metrics on the same samples as the model's. A baseline has no loss, and type Mean has no meanAbsoluteError.",
   ),
 })
 
@@ -82,7 +88,7 @@ export const EvaluationStatus = z
       .describe('Metrics that are undefined or omitted, and why.'),
   })
   .describe(
-    'Details of the newest evaluated round; once the best or last finite round is published, of that round.',
+    'Details of the newest evaluated round. If the campaign has published its best round, or its last round before training diverged, they describe that round instead.',
   )
 export type EvaluationStatus = z.output<typeof EvaluationStatus>
 
@@ -110,7 +116,7 @@ export const BestStatus = z
       .string()
       .max(32)
       .optional()
-      .describe("Evaluators if the evaluators' data chose the round. Omitted if the held-out samples did."),
+      .describe('Set to Evaluators if their scores chose the round. Omitted if the held-out samples did.'),
     metricError: MetricError,
     coverage: Coverage,
   })

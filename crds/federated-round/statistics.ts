@@ -18,7 +18,7 @@ const Column = z
     binEdges: BinEdges.meta(DISTINCT_NUMBERS)
       .optional()
       .describe(
-        'Edges of the histogram, from which quantiles are estimated. A bin includes its lower edge, and the last bin both edges. If unset, a number has only a mean and deviation.',
+        'Edges of the histogram, from which quantiles are estimated. A bin includes its lower edge, and the last bin both edges. If unset, a numeric column gets only a mean and a standard deviation.',
       ),
     categories: categories(128)
       .meta(SET)
@@ -61,10 +61,10 @@ export const StatisticsTask = z
         column: ColumnName.describe('Name of a categorical column. It must not be listed in columns.'),
         categories: categories(32)
           .meta(SET)
-          .describe('One group per value. All other rows form a last group.'),
+          .describe('Values that each form a group. Rows with any other value form one more group.'),
       })
       .optional()
-      .describe('Also describes the columns for each category of this column.'),
+      .describe('Also computes the statistics separately for each category of one column.'),
     quantiles: z
       .array(z.number().gt(0).lt(1))
       .min(1)
@@ -81,7 +81,7 @@ export const StatisticsTask = z
       .max(1_000_000)
       .optional()
       .describe(
-        "Nodes suppress bins, categories and groups with fewer rows. The data set's minCellCount in the DeviceProfile applies if it is higher.",
+        "Each node suppresses the bins, categories and groups that have fewer rows than this. If the data set's minCellCount in the DeviceProfile is higher, that value applies.",
       ),
   })
   .meta(
@@ -104,23 +104,30 @@ export const StatisticsTask = z
       rule(keepsOrder, 'the lists cannot be changed or reordered: create another FederatedRound'),
     ),
   )
-  .describe('The statistics to compute. There is no minimum or maximum, because each is a single cell.')
+  .describe('The statistics to compute. Minimum and maximum are not offered, as each reveals one row.')
 export type StatisticsTask = z.output<typeof StatisticsTask>
 
 const ColumnResult = z.object({
   name: ColumnName.describe('Name of the column.'),
   count: count('Values that are not missing.'),
   missing: count('Missing values.'),
-  mean: z.number().optional().describe('Mean of the values. Omitted, like deviation, if most are withheld.'),
+  mean: z
+    .number()
+    .optional()
+    .describe(
+      'Mean of the values. If nodes withheld more than half of the values (see withheldFromMean), mean and deviation are omitted.',
+    ),
   deviation: z.number().optional().describe('Sample standard deviation.'),
   withheldFromMean: count(
-    'Values that mean and deviation omit, as they would reveal single cells.',
+    'Number of values that nodes left out of mean and deviation, because these figures would have revealed single values.',
   ).optional(),
   histogram: z.array(z.int().min(0)).max(128).optional().describe('Values per bin or category.'),
   below: count('Values below the first edge.').optional(),
   above: count('Values above the last edge.').optional(),
   other: count('Values of no declared category.').optional(),
-  suppressed: count('Values that the histogram and quantiles omit, as their cells were small.').optional(),
+  suppressed: count(
+    'Number of values left out of the histogram and quantiles, because their bin or category had too few rows on a node.',
+  ).optional(),
   quantiles: z
     .array(
       z.object({
@@ -129,7 +136,7 @@ const ColumnResult = z.object({
           .number()
           .optional()
           .describe(
-            'Interpolated within its bin. Omitted if it may be outside the bins or among the suppressed values.',
+            'Estimate of the quantile, interpolated within its bin. Omitted if the quantile may lie outside the bins or among the suppressed values.',
           ),
       }),
     )
@@ -143,15 +150,15 @@ const Columns = z.array(ColumnResult).max(64).describe('Statistics of each colum
 const Part = z.object({
   nodes: count('Nodes that responded.'),
   rows: count('Rows on these nodes.'),
-  suppressedRows: count('Rows that all columns omit, because their node or group has too few rows.'),
+  suppressedRows: count('Rows left out of all statistics, because their node or group has too few rows.'),
   suppressedShare: z
     .number()
-    .describe('Share of all values, from 0 to 1, that is omitted for any of these reasons.'),
+    .describe('Share of all values, from 0 to 1, that nodes suppressed or withheld to protect single rows.'),
   columns: Columns,
   groups: z
     .array(
       z.object({
-        category: z.string().max(64).optional().describe('Omitted for the rows of no declared category.'),
+        category: z.string().max(64).optional().describe('The groupBy value. Omitted for all other rows.'),
         rows: count('Reported rows of the group.'),
         columns: Columns,
       }),

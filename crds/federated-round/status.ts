@@ -20,7 +20,7 @@ const AttentionNeeded = z.object({
     .max(64)
     .describe('Why it needs attention, in CamelCase; docs/reference/api.md lists the reasons.'),
   message: z.string().max(512).describe('Human-readable details.'),
-  details: ParticipantDetails.optional().describe('Facts of the message, for programs.'),
+  details: ParticipantDetails.optional().describe('The facts of the message, in machine-readable form.'),
 })
 
 const RejectedUpdate = z.object({
@@ -64,12 +64,12 @@ const TrainedOn = z.object({
     .describe(
       'Requested: set by training.device. Faster: it won the benchmark. NoGpu: the pod has no GPU. GpuFailed: the GPU fails with this model.',
     ),
-  count: z.int().min(1).describe('Number of such nodes.'),
-  nodes: z.array(z.string().max(253)).max(50).describe('The first 50, by name.'),
+  count: z.int().min(1).describe('Number of nodes that use this accelerator for this reason.'),
+  nodes: z.array(z.string().max(253)).max(50).describe('The first 50 of these nodes, by name.'),
   message: z
     .string()
     .max(512)
-    .describe('Report of the first node: step time and operators that its GPU lacks, or the error.'),
+    .describe("The first node's report: its step time and the operators that its GPU lacks, or an error."),
 })
 
 export const FederatedRoundStatus = z
@@ -100,7 +100,7 @@ export const FederatedRoundStatus = z
           .int()
           .min(0)
           .describe(
-            'Nodes selected for the current round; with overProvision, perRound; with FedBuff, the buffer size.',
+            'Updates that the current round expects: one per selected node. With overProvision, this is perRound. With FedBuff, it is the buffer size.',
           ),
         late: Late,
       })
@@ -117,7 +117,7 @@ export const FederatedRoundStatus = z
       .min(0)
       .optional()
       .describe(
-        'Seconds of startDeadlineSeconds that were used before a wait for a window, a data allowance or charge stopped the clock.',
+        'Seconds that had counted toward startDeadlineSeconds when its clock last stopped. The clock stops while the campaign waits for a window, a data allowance or battery charge.',
       ),
     nextStart: z.iso
       .datetime()
@@ -131,7 +131,7 @@ export const FederatedRoundStatus = z
       .max(32)
       .optional()
       .describe(
-        'METRIC column: metric of the last finished round, or of the best or last finite round once that is published.',
+        'METRIC column: the metric of the last finished round. If the campaign has published its best round, or its last round before training diverged, the column shows that round instead.',
       ),
     metricName: z.string().max(63).optional().describe('Name of the metric in the METRIC column.'),
     metricCoverage: CoverageColumn,
@@ -161,7 +161,7 @@ export const FederatedRoundStatus = z
       .meta({ maxProperties: 64, 'x-kubernetes-map-type': 'atomic' })
       .optional()
       .describe(
-        'A hash of each field of the spec when the campaign ended, by which later edits are reported.',
+        'A hash of each field of the spec when the campaign ended. The operator uses the hashes to report later edits.',
       ),
     privacy: PrivacyStatus.optional(),
     evaluation: EvaluationStatus.optional(),
@@ -196,7 +196,7 @@ export const FederatedRoundStatus = z
       .string()
       .max(32)
       .optional()
-      .describe('ZONES column: zones whose edge controller accepts updates, out of those with work.'),
+      .describe('ZONES column: zones whose edge controller accepts updates, out of all that are not Empty.'),
     tiers: z
       .array(ZoneStatus)
       .max(MAX_ZONES)
@@ -209,7 +209,7 @@ export const FederatedRoundStatus = z
       .max(10)
       .optional()
       .describe(
-        'Nodes that sent a different update after one was accepted, newest first, at most once per round.',
+        'Cases in which a node sent a second, different update after its first was accepted, newest first. A node is listed at most once per round.',
       ),
     conditions: withDetails(CampaignDetails)
       .optional()

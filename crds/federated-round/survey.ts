@@ -9,7 +9,7 @@ export const Survey = z
       .max(1_000_000)
       .default(20)
       .describe(
-        'Minimum samples per node, and values per column, for statistics to be reported. It counts rows, not people. A mean of few values would reveal too much.',
+        'A node reports statistics only if it has this many samples, and only for columns with this many values. It counts rows, not people. A mean of few values would reveal too much.',
       ),
   })
   .prefault({})
@@ -26,7 +26,7 @@ const SurveyedColumn = z.object({
     .int()
     .min(1)
     .optional()
-    .describe('Nodes that sent a rounded mean and deviation, because the exact ones would reveal a cell.'),
+    .describe('Nodes that sent a rounded mean and deviation, because exact ones would reveal a value.'),
 })
 
 /** Keeps the status small. */
@@ -39,7 +39,7 @@ export const SurveyStatus = z
     columns: z.array(SurveyedColumn).max(MAX_SURVEY_COLUMNS).describe('The first columns of the input.'),
     label: SurveyedColumn.pick({ mean: true, deviation: true, coarseNodes: true })
       .optional()
-      .describe('The label values, if their scale is Standard.'),
+      .describe('Statistics of the labels, if their scale is Standard.'),
     classes: z
       .array(
         z.object({

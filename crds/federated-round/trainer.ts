@@ -40,7 +40,7 @@ const TrainerMetric = z
         'Name that the trainer reports, such as eval_acc. One with spaces or brackets needs reportAs.',
       ),
     reportAs: AnyMetricName.optional().describe(
-      "Name in the status, in until.metric and in published versions: one of Tributary's, such as accuracy, or your own. Several entries may share it, such as train_loss and eval_loss for loss. If a result has several, the first declared one counts. Default: name.",
+      "Name in the status, in until.metric and in published versions: one of Tributary's, such as accuracy, or your own. Several entries may share it, such as train_loss and eval_loss for loss. If a result has several metrics that share the name, the first one in this list counts. Default: name.",
     ),
     scale: z
       .number()
@@ -107,12 +107,12 @@ const ContainerTrainer = z
       .meta({ 'x-kubernetes-list-type': 'atomic' })
       .default(DEFAULT_RUNNING_STATE)
       .describe(
-        `Tensors that are averaged exactly, without codec or server optimizer, besides the buffers that the model's file records. * is a wildcard. Default: ${DEFAULT_RUNNING_STATE.join(' and ')}.`,
+        `Names of tensors that are averaged exactly, without codec or server optimizer. The buffers that the model's file records are averaged in this way too. * is a wildcard. Default: ${DEFAULT_RUNNING_STATE.join(' and ')}.`,
       ),
     startTimeoutSeconds: seconds(1, 86400)
       .default(DEFAULT_START_TIMEOUT_SECONDS)
       .describe(
-        "Seconds that the trainer may take to ask for a waiting task, for example while it loads, before its node fails the round. At most 80% of the round's deadline applies.",
+        "Seconds that a task may wait for the trainer to ask for it, for example while the trainer loads. After that, the node fails the round. The wait is capped at 80% of the round's deadline.",
       ),
     taskTimeoutSeconds: seconds(1, 2_000_000)
       .optional()
@@ -131,9 +131,7 @@ const ContainerTrainer = z
       .max(16)
       .meta({ 'x-kubernetes-list-type': 'set' })
       .optional()
-      .describe(
-        'Further group IDs of the pod, such as that of video on a Jetson. The chart must allow them.',
-      ),
+      .describe('Further group IDs of the pod, such as 44 (video) on a Jetson. The chart must allow them.'),
   })
   .describe('Parameters of type Container.')
 export type ContainerTrainer = z.output<typeof ContainerTrainer>

@@ -53,7 +53,7 @@ export const Training = z
       .max(1000)
       .default(1)
       .describe(
-        "Passes over a node's training samples per round. With a Rows guarantee, a pass is 1 / samplingRate steps, or minRows samples.",
+        "Passes over a node's training samples per round. Under a Rows guarantee, one pass is 1 / samplingRate steps or, if minRows is set instead, minRows samples.",
       ),
     classWeights: z
       .enum(['Equal', 'Balanced', 'SquareRoot'])
@@ -65,7 +65,7 @@ export const Training = z
       .boolean()
       .optional()
       .describe(
-        "If true, each version's metadata says by how much classWeights have raised the odds of each class, so that tributary predict, the calibration and twins show real probabilities. The hub measures that on the held-out samples, so nodes also send the statistics of auc. The predicted class and an agent's scores stay the same. The weights reveal the share of each class.",
+        "If true, each version's metadata has a weight per class that says how much classWeights have inflated its scores. tributary predict, the charts of a simulation and twins use these weights to show real probabilities. The hub measures the weights on the held-out samples, so nodes also send score histograms, as they do for auc. The predicted class and an agent's scores stay the same. The weights reveal the share of each class.",
       ),
     augmentation: Augmentation.optional(),
     gradientClipping: z
@@ -78,7 +78,7 @@ export const Training = z
       .max(512)
       .optional()
       .describe(
-        'Model output to train and evaluate; optional if there is only one. Parameters used only by other outputs are unchanged, and published versions keep all outputs. With loss Model: the prediction that metrics use.',
+        'Model output to train and evaluate; optional if there is only one. Parameters used only by other outputs are unchanged, and published versions keep all outputs. With loss.type Model, it names the prediction that the metrics are computed from.',
       ),
     frozenParameters: z
       .array(z.string().min(1).max(256))
@@ -104,7 +104,7 @@ export const Training = z
       .max(65536)
       .default(32)
       .describe(
-        "Samples per optimizer step. With a guarantee's rows.samplingRate, it is the divisor of each step: use the batch of a node of average size.",
+        'Samples per optimizer step. With privacy.guarantee.rows.samplingRate, each step divides its summed gradients by this number, so set it to samplingRate times the training samples (or groups) of an average node.',
       ),
     threads: z
       .int()
@@ -112,7 +112,7 @@ export const Training = z
       .max(64)
       .default(1)
       .describe(
-        'CPU threads per training pod; template.resources should request as many CPUs. If a step is long enough, threads split the batch. With gradientClipping, too little memory, or trainable BatchNormalization on a table they parallelize individual operators instead, which gains less. The same thread count gives bit-identical results on the same kind of processor; x64 and ARM64 round differently.',
+        'CPU threads per training pod; template.resources should request as many CPUs. If a step is long enough, threads split the batch. They parallelize individual operators instead, which gains less, if gradientClipping is set, if memory is short, or if a model for tables trains BatchNormalization. The same thread count gives bit-identical results on the same kind of processor; x64 and ARM64 round differently.',
       ),
     device: Device.optional().describe(
       'Accelerator to train on. GPU: nodes without a working GPU fail. Auto: each node benchmarks both and uses the faster. Request a GPU with template.resources and template.runtimeClassName. Default: CPU.',
@@ -172,11 +172,11 @@ export const Evaluation = z
       .meta({ 'x-kubernetes-list-type': 'set' })
       .optional()
       .describe(
-        'Metrics to compute; docs/kinds/federatedround.md#metrics defines them. until.metric is always added. Default: all that suit the model, except auc and averagePrecision. With a container trainer: the metrics to compute from its statistics, which are forwarded only if this is set.',
+        'Metrics to compute; docs/kinds/federatedround.md#metrics defines them. until.metric is always added. Default: all that suit the model, except auc and averagePrecision. With a container trainer, these metrics are computed from the statistics that the trainer sends. Nodes forward those statistics only if this field is set.',
       ),
     deadlineSeconds: seconds(1, 86400)
       .default(120)
-      .describe('Seconds that a round waits for evaluations after merging. Metrics cover those received.'),
+      .describe('Seconds that a round waits for evaluations after merging. Later evaluations do not count.'),
   })
   .prefault({})
   .describe(

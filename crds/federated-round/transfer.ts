@@ -51,7 +51,7 @@ export const Transfer = z
       .meta(validations(rule('self >= 0.001', 'must be from 0.001 to 1')))
       .optional()
       .describe(
-        "Share of a node's link (from its DeviceProfile): of its upload rate for all uploads of the campaign together, and of its download rate for each download; at least 1 KiB/s. An edge controller uses its node's share or, if that node does not train, the lowest in its zone. Unlimited if unset.",
+        "Share of a node's link, as its DeviceProfile declares it, that the campaign may use. All uploads together get this share of the upload rate, and each download gets this share of the download rate. The limit is never below 1 KiB/s. An edge controller has its node's limit or, if that node does not train, the lowest limit in its zone. Unlimited if unset.",
       ),
   })
   .prefault({})

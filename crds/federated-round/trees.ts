@@ -14,7 +14,7 @@ export const Trees = z
       .enum(['Masked', 'Plain'])
       .default('Masked')
       .describe(
-        "Masked: the hub sees only the sums of groups of nodes. Plain: the hub and edge controllers see each node's histograms, and can rebuild much of its binned rows from them; two nodes and zones need this.",
+        "Masked: the hub sees only the sums of groups of nodes. Plain: the hub and edge controllers see each node's histograms, and can rebuild much of its binned rows from them. A campaign with zones, or with only two nodes, needs Plain.",
       ),
     minMembers: BOUNDS.minMembers
       .default(MIN_MEMBERS)

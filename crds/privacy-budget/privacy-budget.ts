@@ -20,7 +20,7 @@ export const PrivacyBudgetSpec = z
     protects: z
       .enum(['Nodes', 'Rows', 'Groups'])
       .describe(
-        'Nodes: all data of one node; admits only guarantees of type Nodes. Rows: one sample; admits both types, without rows.groupBy. Groups: all rows of one group at a node; admits only the same groupBy. Immutable.',
+        'The protected unit, which decides what guarantee a campaign needs. Nodes: all data of one node; needs a Nodes guarantee. Rows: one sample; needs a Nodes guarantee, or a Rows guarantee without rows.groupBy. Groups: all rows of one group at a node; needs a Rows guarantee with the same groupBy. Immutable.',
       ),
     groupBy: GroupBy.describe(
       "With Groups, the columns that identify a group, such as a patient's ID. Immutable.",
@@ -53,35 +53,39 @@ const multiplier = z.number().gt(0)
 const Mechanism = z
   .object({
     type: z.enum(['Nodes', 'Rows']).describe('Type of the guarantee.'),
-    noiseMultiplier: multiplier.describe('Of one round (Nodes) or of one training step (Rows).'),
-    samplingRate: z.number().gt(0).max(1).optional().describe('Rows: share of the rows in one step.'),
-    stepsPerRound: z.int().min(1).optional().describe('Rows: training steps in one round.'),
-    evaluationNoiseMultiplier: multiplier.optional().describe('Rows: noise multiplier of one evaluation.'),
+    noiseMultiplier: multiplier.describe('Noise multiplier per round (Nodes) or per training step (Rows).'),
+    samplingRate: z.number().gt(0).max(1).optional().describe('For type Rows: share of rows in a step.'),
+    stepsPerRound: z.int().min(1).optional().describe('For type Rows: training steps in one round.'),
+    evaluationNoiseMultiplier: multiplier
+      .optional()
+      .describe('For type Rows: noise multiplier of one evaluation.'),
     exchangesRows: z
       .boolean()
       .optional()
-      .describe('Rows: the costs of training and evaluation add up, as with a Tail split.'),
+      .describe(
+        'For type Rows: true if one row can affect both training and evaluation, as with a Tail split. Their privacy losses then add up.',
+      ),
   })
-  .describe('The noise, from which the cost of a round follows.')
+  .describe("The campaign's noise settings, which determine the privacy loss of each round.")
 
 const Entry = z.object({
   campaign: z.string().max(253).describe('Name of the FederatedRound.'),
-  uid: z.string().max(64).describe('UID under which it ran.'),
+  uid: z.string().max(64).describe('UID that the FederatedRound had when it ran.'),
   createdAt: z.iso.datetime().describe('When it was created.'),
   model: z.string().max(253).optional().describe('Name of its EdgeModel.'),
   mechanism: Mechanism,
   reserved: count('Rounds that count against the limit, including the spent ones.'),
   spent: count('Rounds that were merged (Nodes) or assigned (Rows). A repeated round counts again.'),
   lastRound: count('Number of the round that was charged last.'),
-  lastRun: z.string().max(64).optional().describe('Nodes: the run of the hub that was allowed to merge it.'),
+  lastRun: z.string().max(64).optional().describe('For type Nodes: the hub run that may merge lastRound.'),
   closed: z
     .enum(['Settled', 'Unconfirmed'])
     .optional()
     .describe(
-      'Set once the campaign is over. Settled: unused rounds were returned. Unconfirmed: the hub could not confirm them, so all reserved rounds count as spent.',
+      'Set once the campaign is over. Settled: unused rounds were returned. Unconfirmed: the hub could not confirm how many rounds ran, so all reserved rounds count as spent.',
     ),
   knownSpent: count(
-    'Rounds that were known to be spent when the entry became Unconfirmed. More may have run, so this changes no epsilon.',
+    "Rounds that were known to be spent when the entry became Unconfirmed. More may have run, so the account's epsilon does not use this number.",
   ).optional(),
 })
 export type Entry = z.output<typeof Entry>
@@ -89,13 +93,13 @@ export type Entry = z.output<typeof Entry>
 const Folded = z
   .object({
     campaigns: count('Number of folded entries.'),
-    rounds: count('Their spent rounds.'),
-    createdUntil: z.iso.datetime().describe('The latest createdAt among them.'),
+    rounds: count('Total spent rounds of the folded entries.'),
+    createdUntil: z.iso.datetime().describe('The latest createdAt among the folded entries.'),
     curve: z
       .array(z.number().min(0))
       .min(ORDERS.length)
       .max(ORDERS.length)
-      .describe('The sum of their Rényi divergences at the orders 2 to 64 and at 12 more up to 1024.'),
+      .describe('Summed Rényi divergences of the folded entries, at orders 2 to 64 and 12 more up to 1024.'),
   })
   .describe('Old closed entries, combined without loss of precision. The last 64 closed entries stay apart.')
 
@@ -105,15 +109,15 @@ export const Account = z
       .int()
       .min(1)
       .describe(
-        'Version of this format: 3 for Groups, 2 if an entry has exchangesRows, otherwise 1. The operator starts no round against a newer one.',
+        "Version of the account's format: 3 if the budget protects Groups, 2 if an entry has exchangesRows, otherwise 1. The operator starts no round if the format is newer than it can read.",
       ),
-    revision: z.int().min(1).describe('Must increase with every change.'),
+    revision: z.int().min(1).describe('Revision of the account. It must increase with every change.'),
     budgetUid: z
       .string()
       .max(64)
       .optional()
       .describe('UID of the PrivacyBudget when the operator last wrote this.'),
-    groupBy: GroupBy.describe('The groups that the account is about.'),
+    groupBy: GroupBy.describe('The columns that identify the groups that this account protects.'),
     entries: z.array(Entry).max(MAX_ENTRIES).describe('One entry for each campaign, oldest first.'),
     folded: Folded.optional(),
   })
@@ -146,7 +150,7 @@ export const PrivacyBudgetStatus = z
   .object({
     observedGeneration: ObservedGeneration,
     conditions: Conditions.optional().describe(
-      'Ready, Stalled while it is not, and AccountComplete and AccountConfirmed while they are False.',
+      'Ready is always present. Stalled appears while the budget is not Ready. AccountComplete and AccountConfirmed appear only while they are False.',
     ),
     epsilon: z
       .string()

@@ -5,7 +5,7 @@ export const MAX_NAMED_NODES = 3
 
 const DisconnectedDetails = z.object({
   nodes: z.array(z.string().max(253)).max(MAX_NAMED_NODES).describe('The first nodes, by name.'),
-  count: z.int().describe('Number of such nodes.'),
+  count: z.int().describe('Number of disconnected nodes.'),
   until: z.iso.datetime().describe('When the round stops waiting for them.'),
   areNeeded: z.boolean().describe('Whether the quorum is out of reach without them.'),
 })

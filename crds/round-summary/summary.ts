@@ -30,7 +30,9 @@ export const RoundSummary = z.object({
   round: z.int().min(1).describe('Round number, from 1.'),
   attempts: z.int().min(2).optional().describe('Attempts that the round took. Omitted for one.'),
   updates: count('Merged updates, or results if the task does not train.'),
-  wanted: count('Selected nodes; with overProvision, perRound; with FedBuff, the buffer size.'),
+  wanted: count(
+    'Expected updates: one per selected node. With overProvision, this is perRound. With FedBuff, it is the buffer size.',
+  ),
   samples: count('Training samples behind the merged model; 0 if privacy withholds them.'),
   evaluations: count('Nodes whose evaluation is in the metrics.'),
   late: Late,

@@ -27,7 +27,7 @@ const SiteCampaignStatus = z.object({
   namespace: text(63, 'Namespace of the FederatedRound.'),
   name: text(253, 'Its name.'),
   uid: text(64, 'Its UID.'),
-  terms: text(71, 'Digest of the settings that the state refers to.'),
+  terms: text(71, "Digest of the campaign's settings that the site was offered or has answered."),
   state: z
     .enum(['Offered', 'AwaitingApproval', 'Accepted', 'Refused'])
     .describe('Offered until the site answers; then AwaitingApproval, Accepted or Refused.'),

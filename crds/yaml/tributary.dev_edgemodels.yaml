@@ -266,8 +266,8 @@ spec:
                           messageExpression: "'\"' + self + '\": must be sha256: followed by 64 lower-case hexadecimal digits'"
                     revision:
                       description: Set a number that you have not used before to read the source again, after its tag has moved or
-                        its content has changed. Only a changed ConfigMap is reported, in the condition
-                        SourceCurrent.
+                        its content has changed. The condition SourceCurrent reports changed content only for
+                        a ConfigMap.
                       type: integer
                       minimum: 0
                       maximum: 2147483647
@@ -285,8 +285,8 @@ spec:
                       fieldPath: .digest
                   description: A single ONNX file with embedded float32 parameters and standard operators only, a TensorFlow
                     Lite file (float32 or quantized), or a safetensors file for a container trainer. The
-                    format is detected from the content. A change makes the next version. If unset, the model
-                    waits for a push.
+                    format is detected from the content. Changing the source creates the next version. If
+                    unset, the model has no version until you push a file.
                 promotion:
                   type: object
                   properties:
@@ -348,8 +348,9 @@ spec:
                                   description: Length of every list after padding.
                                 tooLong:
                                   default: Reject
-                                  description: "Reject: a node with a longer list does not train, and such an inference request fails. Cut: keep
-                                    its start, and report that. Default: Reject."
+                                  description: "Reject: a node with a longer list does not train, and such an inference request fails. Cut: only
+                                    the start of a longer list is kept, and the cut is reported. Default:
+                                    Reject."
                                   type: string
                                   enum:
                                     - Reject
@@ -361,9 +362,10 @@ spec:
                                   maximum: 16777216
                               required:
                                 - size
-                              description: "Fills up lists of different lengths at their end, in JSON lines, Parquet and Arrow files and in
-                                inference requests. With scale or missing, padding is a missing value: no mean
-                                counts it, and the model gets 0 after scaling, or what missing imputes."
+                              description: Fills up lists of different lengths at their end, in JSON lines, Parquet and Arrow files and in
+                                inference requests. If the column sets scale or missing, the padding counts as
+                                missing values and is left out of means. The model then gets the value that
+                                missing imputes, or else 0 after scaling.
                             categories:
                               minItems: 2
                               maxItems: 1024
@@ -621,9 +623,9 @@ spec:
                           - sampleRate
                         description: A sample is a WAV, FLAC or MP3 recording, mixed to mono, with values from -1 to 1.
                       maskOf:
-                        description: Makes this input a mask, such as attention_mask. It names the entry whose first column is padded,
-                          and is 1 for that column's values and 0 for its padding. If the data has a column
-                          with this input's name, that column is used.
+                        description: Makes this input a mask, such as attention_mask. Name the entry of inputs whose first column is
+                          padded. The mask is 1 for that column's values and 0 for its padding. If the data
+                          has a column with this input's name, that column is used.
                         type: string
                         minLength: 1
                         maxLength: 256
@@ -690,8 +692,8 @@ spec:
                           - Probabilities
                           - Values
                       ahead:
-                        description: "Forecast horizon: the label is taken this many rows after the last input row. If unset, from
-                          that row itself."
+                        description: "Forecast horizon: the label is taken this many rows after the last input row. If unset, the
+                          label is taken from the last input row."
                         type: integer
                         minimum: 1
                         maximum: 100000
@@ -701,9 +703,9 @@ spec:
                         minimum: 1
                         maximum: 10000
                       classes:
-                        description: "Values of the label column, or directory names of a folder of images or recordings, in class
-                          order from 0. Rows with other values are rejected on the node. With below: the class
-                          names."
+                        description: Values of the label column, or directory names of a folder of images or recordings, in class
+                          order from 0. Rows with other values are rejected on the node. If outputs[].below is
+                          set, this list names the classes that its thresholds form.
                         minItems: 2
                         maxItems: 1024
                         type: array
@@ -736,16 +738,16 @@ spec:
                                 message: "must be a name: lower-case letters, digits, - and ."
                                 messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
                             description: Data set in the same DeviceProfile that has the labels, such as inspection results or work
-                              orders. Each of the two is a sensor, or a table with time whose groupBy names
-                              the device.
+                              orders. Both this data set and the campaign's must be a sensor, or a table that
+                              sets time and whose groupBy names the device.
                           withinSeconds:
                             type: integer
                             minimum: 1
                             maximum: 31536000
                             description: The label comes from the first row for the same device within this time after the sample ends.
                           label:
-                            description: "Instead of column: the label that every row gives, for a log that lists only events such as
-                              failures."
+                            description: "For a log that lists only events, such as failures: the label that each of its rows stands for.
+                              Set it instead of column."
                             type: string
                             minLength: 1
                             maxLength: 256
@@ -803,8 +805,8 @@ spec:
                             fieldPath: .type
                       ignore:
                         description: Label values that count in neither loss nor metrics, such as -100 for padding or 255 for
-                          unlabeled pixels. Applies before below. A sample whose labels are all ignored is
-                          skipped.
+                          unlabeled pixels. Values are ignored before the thresholds of outputs[].below apply.
+                          A sample whose labels are all ignored is skipped.
                         minItems: 1
                         maxItems: 64
                         type: array
@@ -825,15 +827,15 @@ spec:
                             description: Length of every list after padding.
                           tooLong:
                             default: Reject
-                            description: "Reject: a node with a longer list does not train, and such an inference request fails. Cut: keep
-                              its start, and report that. Default: Reject."
+                            description: "Reject: a node with a longer list does not train, and such an inference request fails. Cut: only
+                              the start of a longer list is kept, and the cut is reported. Default: Reject."
                             type: string
                             enum:
                               - Reject
                               - Cut
                         required:
                           - size
-                        description: Fills up lists of labels at their end, with a value of ignore.
+                        description: Pads lists of labels at their end, with a value that is listed in ignore.
                       reconstruct:
                         description: "Trains an autoencoder: the scaled input is the target, and no label column is read. The model
                           gains the output anomaly_score."
@@ -1161,8 +1163,8 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - metric
-                      description: "Checks that the version must pass in each step. A failure rolls back all nodes. ONNX only: with
-                        safetensors, they block the rollout."
+                      description: Checks that the version must pass in each step. A failure rolls back all nodes. Gates need an
+                        ONNX model, and block the rollout of a safetensors model.
                       maxItems: 4
                       type: array
                       items:
@@ -1247,9 +1249,9 @@ spec:
                       pattern: ^([1-9][0-9]?|100)%$
                     progressDeadlineSeconds:
                       default: 86400
-                      description: "Seconds until an unfinished step is reported as stalled. It continues if results still arrive.
-                        Pauses, windows, confirmations, soak times and outages of the hub do not count.
-                        Default: 86400."
+                      description: "Seconds until an unfinished step is reported as stalled. A stalled step still continues if
+                        results arrive. Pauses, windows, confirmations, soak times and outages of the hub do
+                        not count. Default: 86400."
                       type: integer
                       minimum: 1
                       maximum: 31536000
@@ -1342,11 +1344,12 @@ spec:
                       maximum: 1
                       exclusiveMaximum: true
                     offerUnevaluated:
-                      description: "Also offers forms that no node has evaluated, as after privacy or a container trainer. Default:
-                        false."
+                      description: "If true, devices also get quantized forms that no node has evaluated. Nodes evaluate none if the
+                        campaign has privacy or a container trainer. Default: false."
                       type: boolean
-                  description: "For a quantized .tflite source: when devices get the form of a trained version. Otherwise they
-                    get the last good form. A change applies to later versions."
+                  description: "For a quantized .tflite source: the check that a trained version's quantized file (its form)
+                    must pass before devices get it. If it fails, devices get the last good form. A change
+                    applies only to later versions."
                 retraining:
                   type: object
                   properties:
@@ -1396,7 +1399,8 @@ spec:
                           type: integer
                           minimum: 1
                           maximum: 100
-                          description: Percentage of serving nodes whose predictions must differ from the version's first period.
+                          description: Percentage of serving nodes that must have drifted. A node has drifted if its predictions differ
+                            from those in the version's first period.
                         periodSeconds:
                           description: "Length of the periods that are compared. A period lasts longer until it has 1,000 predictions on
                             the node. A change starts a new first period. Default: 86400."
@@ -1479,8 +1483,8 @@ spec:
                     - rule: "!has(self.adopt) || !has(self.discard) || self.adopt != self.discard"
                       message: "adopt and discard name the same UID: remove one"
                       fieldPath: .discard
-                  description: Resolves `HubDataLost` and `AdoptionRequired`. Each field names its target, so it is safe to
-                    leave in Git.
+                  description: Resolves `HubDataLost` and `AdoptionRequired`. Each field names the UID or the versions that it
+                    applies to, so it is safe to leave in Git.
                 revisionHistoryLimit:
                   description: Number of versions to keep besides the latest. The hub deletes the files of older ones, unless a
                     node, a pin, a rollback, a campaign or an export needs them. If unset, all are kept.
@@ -1520,7 +1524,8 @@ spec:
                   type: string
                   maxLength: 120
                 latestVersion:
-                  description: "VERSION column, such as v4: the latest version or, with spec.rollout, the target of the fleet."
+                  description: "VERSION column, such as v4: the latest version or, with spec.rollout, the version that the nodes
+                    should reach."
                   type: string
                   maxLength: 16
                 updated:
@@ -1590,9 +1595,11 @@ spec:
                         required:
                           - type
                           - digest
-                        description: Where an imported version comes from. Absent for a trained one, and if 0.2.0 or older stored it.
+                        description: Where an imported version comes from. Absent for a trained version, and for one that Tributary
+                          0.2.0 or older stored.
                       warning:
-                        description: What an imported file lacks that a campaign would have learned, or how its quantization differs.
+                        description: "A warning about an imported file: it lacks something that a campaign would have learned, or its
+                          quantization differs."
                         type: string
                         maxLength: 512
                       createdAt:
@@ -1604,7 +1611,7 @@ spec:
                         type: string
                         maxLength: 64
                       round:
-                        description: Round of that campaign.
+                        description: Round of the campaign that produced this version.
                         type: integer
                         minimum: 1
                       participants:
@@ -1700,8 +1707,8 @@ spec:
                                 protects:
                                   type: string
                                   maxLength: 32
-                                  description: Nodes, Rows or Groups. Rounds under Nodes count for the rows or groups that other campaigns
-                                    protected.
+                                  description: "The protected unit: Nodes, Rows or Groups. If other campaigns protected rows or groups, rounds
+                                    under a Nodes guarantee count toward that total."
                                 groupBy:
                                   description: With Groups, the columns that identify a protected group.
                                   maxItems: 8
@@ -1712,24 +1719,25 @@ spec:
                                 epsilon:
                                   type: number
                                   minimum: 0
-                                  description: Privacy loss of all these rounds together.
+                                  description: Total privacy loss of the rounds that the version depends on.
                                 delta:
                                   type: number
                                   minimum: 0
-                                  description: The smallest delta of those campaigns.
+                                  description: The smallest delta among the campaigns that epsilon covers.
                                 rounds:
                                   type: integer
                                   minimum: 1
-                                  description: Rounds that the version depends on. With BestRound, all that were compared.
+                                  description: Rounds that the version depends on. With BestRound, all compared rounds count.
                               required:
                                 - dataset
                                 - protects
                                 - epsilon
                                 - delta
                                 - rounds
-                            description: For each data set and unit, composed over the version and its ancestors.
+                            description: One total for each data set and protected unit, over the version and its ancestors.
                           unprotected:
-                            description: The newest of the version and its ancestors whose training the guarantees do not cover.
+                            description: This version or its ancestors, if the guarantees do not cover their training. Only the newest are
+                              listed.
                             maxItems: 8
                             type: array
                             items:
@@ -1742,13 +1750,14 @@ spec:
                                 version:
                                   type: integer
                                   minimum: 1
-                                  description: Its version there.
+                                  description: The ancestor's version number in that EdgeModel.
                                 reason:
                                   type: string
                                   maxLength: 32
-                                  description: "Trained: by a campaign without a guarantee. Imported: a file that may derive from earlier
-                                    trained versions. OtherUnit: for another unit than an ancestor on the same
-                                    data set. Unknown: the hub has no record of its training."
+                                  description: "Why the version is not covered. Trained: a campaign without a guarantee trained it. Imported:
+                                    its file may derive from earlier trained versions. OtherUnit: its
+                                    guarantee protects a different unit than an ancestor's guarantee on the
+                                    same data set. Unknown: the hub has no record of its training."
                               required:
                                 - model
                                 - version
@@ -1777,7 +1786,7 @@ spec:
                         maxLength: 253
                         description: Name of the node.
                       details:
-                        description: Facts for programs.
+                        description: Machine-readable details.
                         type: object
                         properties:
                           isSite:
@@ -1801,7 +1810,7 @@ spec:
                       - reason
                       - message
                 unlistedAgents:
-                  description: Number of the nodes that do not fit in `agents`, for the most frequent reasons.
+                  description: Nodes that do not fit in `agents`, counted for each of the most frequent reasons.
                   type: object
                   additionalProperties:
                     type: integer
@@ -1819,11 +1828,11 @@ spec:
                       minimum: 0
                       description: Serving nodes whose loaded version is the global model.
                     rejected:
-                      description: Nodes counted in global that trained their own parameters but cannot use them.
+                      description: Nodes that serve the global model because they cannot use the parameters they trained.
                       type: integer
                       minimum: 0
                     rejections:
-                      description: The first of those nodes.
+                      description: Up to ten of the nodes that cannot use their own parameters.
                       maxItems: 10
                       type: array
                       items:
@@ -1834,7 +1843,7 @@ spec:
                             maxLength: 253
                             description: Name of the node.
                           details:
-                            description: Facts for programs.
+                            description: Machine-readable details.
                             type: object
                             properties:
                               isSite:
@@ -1922,9 +1931,9 @@ spec:
                             type: integer
                             minimum: 1
                           duplicate:
-                            description: True if that version existed before.
+                            description: True if an existing version already had the file.
                             type: boolean
-                      description: The first and the latest imports, so that a hub that has lost its volume does not repeat one.
+                      description: The first and the latest imports. They keep a hub that lost its volume from importing again.
                   required:
                     - uid
                     - revision
@@ -2004,7 +2013,7 @@ spec:
                       type: string
                       maxLength: 1024
                     rejection:
-                      description: The rejection that RolledOut reports, or else the last one.
+                      description: The rejection that the condition RolledOut reports, or else the last one.
                       type: object
                       properties:
                         version:
@@ -2045,7 +2054,7 @@ spec:
                             type: number
                             minimum: 0
                             maximum: 1
-                            description: Upper confidence bound.
+                            description: Upper confidence bound on the share of bad responses.
                           value:
                             description: The measured error rate, agreement or accuracy. For latencyP95Seconds, the share of requests
                               within the limit.
@@ -2074,7 +2083,7 @@ spec:
                   type: object
                   properties:
                     nextTime:
-                      description: Time of the next scheduled copy.
+                      description: When the schedule starts the next campaign.
                       type: string
                       format: date-time
                     driftedNodes:
@@ -2083,7 +2092,7 @@ spec:
                       type: integer
                       minimum: 0
                     last:
-                      description: The last copy.
+                      description: The last campaign that retraining created or skipped.
                       type: object
                       properties:
                         time:

@@ -117,9 +117,10 @@ spec:
                     - Nodes
                     - Rows
                     - Groups
-                  description: "Nodes: all data of one node; admits only guarantees of type Nodes. Rows: one sample; admits both
-                    types, without rows.groupBy. Groups: all rows of one group at a node; admits only the same
-                    groupBy. Immutable."
+                  description: "The protected unit, which decides what guarantee a campaign needs. Nodes: all data of one node;
+                    needs a Nodes guarantee. Rows: one sample; needs a Nodes guarantee, or a Rows guarantee
+                    without rows.groupBy. Groups: all rows of one group at a node; needs a Rows guarantee with
+                    the same groupBy. Immutable."
                 groupBy:
                   description: With Groups, the columns that identify a group, such as a patient's ID. Immutable.
                   minItems: 1
@@ -172,18 +173,19 @@ spec:
                 formatVersion:
                   type: integer
                   minimum: 1
-                  description: "Version of this format: 3 for Groups, 2 if an entry has exchangesRows, otherwise 1. The operator
-                    starts no round against a newer one."
+                  description: "Version of the account's format: 3 if the budget protects Groups, 2 if an entry has
+                    exchangesRows, otherwise 1. The operator starts no round if the format is newer than it
+                    can read."
                 revision:
                   type: integer
                   minimum: 1
-                  description: Must increase with every change.
+                  description: Revision of the account. It must increase with every change.
                 budgetUid:
                   description: UID of the PrivacyBudget when the operator last wrote this.
                   type: string
                   maxLength: 64
                 groupBy:
-                  description: The groups that the account is about.
+                  description: The columns that identify the groups that this account protects.
                   minItems: 1
                   maxItems: 8
                   type: array
@@ -205,7 +207,7 @@ spec:
                       uid:
                         type: string
                         maxLength: 64
-                        description: UID under which it ran.
+                        description: UID that the FederatedRound had when it ran.
                       createdAt:
                         type: string
                         format: date-time
@@ -227,29 +229,30 @@ spec:
                             type: number
                             minimum: 0
                             exclusiveMinimum: true
-                            description: Of one round (Nodes) or of one training step (Rows).
+                            description: Noise multiplier per round (Nodes) or per training step (Rows).
                           samplingRate:
-                            description: "Rows: share of the rows in one step."
+                            description: "For type Rows: share of rows in a step."
                             type: number
                             minimum: 0
                             exclusiveMinimum: true
                             maximum: 1
                           stepsPerRound:
-                            description: "Rows: training steps in one round."
+                            description: "For type Rows: training steps in one round."
                             type: integer
                             minimum: 1
                           evaluationNoiseMultiplier:
-                            description: "Rows: noise multiplier of one evaluation."
+                            description: "For type Rows: noise multiplier of one evaluation."
                             type: number
                             minimum: 0
                             exclusiveMinimum: true
                           exchangesRows:
-                            description: "Rows: the costs of training and evaluation add up, as with a Tail split."
+                            description: "For type Rows: true if one row can affect both training and evaluation, as with a Tail split.
+                              Their privacy losses then add up."
                             type: boolean
                         required:
                           - type
                           - noiseMultiplier
-                        description: The noise, from which the cost of a round follows.
+                        description: The campaign's noise settings, which determine the privacy loss of each round.
                       reserved:
                         type: integer
                         minimum: 0
@@ -263,12 +266,12 @@ spec:
                         minimum: 0
                         description: Number of the round that was charged last.
                       lastRun:
-                        description: "Nodes: the run of the hub that was allowed to merge it."
+                        description: "For type Nodes: the hub run that may merge lastRound."
                         type: string
                         maxLength: 64
                       closed:
                         description: "Set once the campaign is over. Settled: unused rounds were returned. Unconfirmed: the hub could
-                          not confirm them, so all reserved rounds count as spent."
+                          not confirm how many rounds ran, so all reserved rounds count as spent."
                         type: string
                         enum:
                           - Settled
@@ -276,8 +279,8 @@ spec:
                       knownSpent:
                         type: integer
                         minimum: 0
-                        description: Rounds that were known to be spent when the entry became Unconfirmed. More may have run, so this
-                          changes no epsilon.
+                        description: Rounds that were known to be spent when the entry became Unconfirmed. More may have run, so the
+                          account's epsilon does not use this number.
                     required:
                       - campaign
                       - uid
@@ -297,11 +300,11 @@ spec:
                     rounds:
                       type: integer
                       minimum: 0
-                      description: Their spent rounds.
+                      description: Total spent rounds of the folded entries.
                     createdUntil:
                       type: string
                       format: date-time
-                      description: The latest createdAt among them.
+                      description: The latest createdAt among the folded entries.
                     curve:
                       minItems: 75
                       maxItems: 75
@@ -309,7 +312,7 @@ spec:
                       items:
                         type: number
                         minimum: 0
-                      description: The sum of their Rényi divergences at the orders 2 to 64 and at 12 more up to 1024.
+                      description: Summed Rényi divergences of the folded entries, at orders 2 to 64 and 12 more up to 1024.
                   required:
                     - campaigns
                     - rounds
@@ -330,7 +333,8 @@ spec:
                   type: integer
                   minimum: -1
                 conditions:
-                  description: Ready, Stalled while it is not, and AccountComplete and AccountConfirmed while they are False.
+                  description: Ready is always present. Stalled appears while the budget is not Ready. AccountComplete and
+                    AccountConfirmed appear only while they are False.
                   maxItems: 32
                   type: array
                   items:

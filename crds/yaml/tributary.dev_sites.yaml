@@ -193,7 +193,7 @@ spec:
                       terms:
                         type: string
                         maxLength: 71
-                        description: Digest of the settings that the state refers to.
+                        description: Digest of the campaign's settings that the site was offered or has answered.
                       state:
                         type: string
                         enum:

@@ -119,7 +119,7 @@ spec:
                     uid:
                       type: string
                       maxLength: 64
-                      description: UID under which it ran. A restore does not change this field.
+                      description: UID that the campaign had when it ran. A restore does not change it.
                     createdAt:
                       type: string
                       format: date-time
@@ -148,7 +148,7 @@ spec:
                       type: object
                       properties: {}
                       x-kubernetes-preserve-unknown-fields: true
-                      description: Its last spec, without omittedFields.
+                      description: The campaign's last spec, without the fields listed in omittedFields.
                     omittedFields:
                       description: Fields of the spec that could name a node or hold a secret, or that did not fit.
                       maxItems: 96
@@ -170,7 +170,7 @@ spec:
                     - Completed
                     - Failed
                     - Deleted
-                  description: "Running also covers a waiting or suspended campaign. Deleted: removed before it ended."
+                  description: "How the campaign ended. Running: it has not ended yet, which includes waiting and being suspended. Deleted: it was removed before it ended."
                 reason:
                   description: Reason of its Complete or Failed condition.
                   type: string
@@ -229,11 +229,11 @@ spec:
                     missing:
                       type: integer
                       minimum: 0
-                      description: Rounds that neither hub nor status still had, as after an upgrade from 0.2.0.
+                      description: Rounds that both the hub and the status had lost, as after an upgrade from 0.2.0.
                     stride:
                       type: integer
                       minimum: 1
-                      description: Multiples of this number are kept, and the first, best and last round.
+                      description: The record keeps every Nth round, where N is this number. It also keeps the first, best and last round.
                   required:
                     - finished
                     - kept
@@ -262,7 +262,7 @@ spec:
                       wanted:
                         type: integer
                         minimum: 0
-                        description: Selected nodes; with overProvision, perRound; with FedBuff, the buffer size.
+                        description: "Expected updates: one per selected node. With overProvision, this is perRound. With FedBuff, it is the buffer size."
                       samples:
                         type: integer
                         minimum: 0
@@ -333,7 +333,7 @@ spec:
                             maxProperties: 64
                             description: Metrics of the merged model over all of these evaluators' samples.
                           partial:
-                            description: True if an evaluator's score is missing or its data has changed. These metrics then decide nothing.
+                            description: True if an evaluator's score is missing or its data has changed. chooseRound and mustImprove then do not use these metrics.
                             type: boolean
                         required:
                           - nodes
@@ -452,7 +452,7 @@ spec:
                       description: Epsilon after maxRounds rounds, from the spec.
                     delta:
                       type: number
-                      description: Delta of both epsilons, from the spec.
+                      description: The delta that epsilon and spentEpsilon hold for, from the spec.
                     noiseMultiplier:
                       type: number
                       description: Standard deviation of the noise divided by the clipping norm, per round (Nodes) or step (Rows).
@@ -463,7 +463,7 @@ spec:
                     - epsilon
                     - delta
                     - noiseMultiplier
-                  description: Differential privacy of this campaign alone. A version and a PrivacyBudget add up campaigns.
+                  description: Differential privacy of this campaign alone. Versions and PrivacyBudgets show totals.
                 initial:
                   type: object
                   properties:
@@ -509,7 +509,7 @@ spec:
                       additionalProperties:
                         type: number
                       maxProperties: 64
-                      description: Its metrics on the same samples. A baseline has no loss, and Mean has no meanAbsoluteError.
+                      description: The baseline's metrics on the same samples as the model's. A baseline has no loss, and type Mean has no meanAbsoluteError.
                   required:
                     - type
                     - metrics
@@ -536,7 +536,7 @@ spec:
                       maxProperties: 64
                       description: Metrics of the merged model over all of these evaluators' samples.
                     partial:
-                      description: True if an evaluator's score is missing or its data has changed. These metrics then decide nothing.
+                      description: True if an evaluator's score is missing or its data has changed. chooseRound and mustImprove then do not use these metrics.
                       type: boolean
                     round:
                       type: integer
@@ -553,7 +553,7 @@ spec:
                         type: number
                       maxProperties: 64
                     improved:
-                      description: Whether the round beats the base version in metricName. Unset without both scores.
+                      description: Whether the round beats the base version in metricName. Unset if either score is missing.
                       type: boolean
                     choseRound:
                       description: True if until or BestRound used these samples, which makes the metrics slightly optimistic.
@@ -591,7 +591,7 @@ spec:
                       maxProperties: 64
                       description: All scalar metrics of this round, on the held-out samples.
                     chosenBy:
-                      description: Evaluators if the evaluators' data chose the round. Omitted if the held-out samples did.
+                      description: Set to Evaluators if their scores chose the round. Omitted if the held-out samples did.
                       type: string
                       maxLength: 32
                     metricError:
@@ -648,14 +648,14 @@ spec:
                           label:
                             type: string
                             maxLength: 64
-                            description: Name of the class. One of more than 64 characters ends in an ellipsis.
+                            description: Name of the class. A name of over 64 characters is cut and ends in an ellipsis.
                           predicted:
                             maxItems: 32
                             type: array
                             items:
                               type: integer
                               minimum: 0
-                            description: Labels of this class by predicted class, in the order of the rows.
+                            description: How often this true class was predicted as each class, in the order of the matrix's rows.
                         required:
                           - label
                           - predicted
@@ -682,10 +682,10 @@ spec:
                     suppressedRows:
                       type: integer
                       minimum: 0
-                      description: Rows that all columns omit, because their node or group has too few rows.
+                      description: Rows left out of all statistics, because their node or group has too few rows.
                     suppressedShare:
                       type: number
-                      description: Share of all values, from 0 to 1, that is omitted for any of these reasons.
+                      description: Share of all values, from 0 to 1, that nodes suppressed or withheld to protect single rows.
                     columns:
                       maxItems: 64
                       type: array
@@ -706,7 +706,7 @@ spec:
                             minimum: 0
                             description: Missing values.
                           mean:
-                            description: Mean of the values. Omitted, like deviation, if most are withheld.
+                            description: Mean of the values. If nodes withheld more than half of the values (see withheldFromMean), mean and deviation are omitted.
                             type: number
                           deviation:
                             description: Sample standard deviation.
@@ -714,7 +714,7 @@ spec:
                           withheldFromMean:
                             type: integer
                             minimum: 0
-                            description: Values that mean and deviation omit, as they would reveal single cells.
+                            description: Number of values that nodes left out of mean and deviation, because these figures would have revealed single values.
                           histogram:
                             description: Values per bin or category.
                             maxItems: 128
@@ -737,7 +737,7 @@ spec:
                           suppressed:
                             type: integer
                             minimum: 0
-                            description: Values that the histogram and quantiles omit, as their cells were small.
+                            description: Number of values left out of the histogram and quantiles, because their bin or category had too few rows on a node.
                           quantiles:
                             description: Quantiles, estimated from the histogram.
                             maxItems: 16
@@ -749,7 +749,7 @@ spec:
                                   type: number
                                   description: The requested quantile.
                                 value:
-                                  description: Interpolated within its bin. Omitted if it may be outside the bins or among the suppressed values.
+                                  description: Estimate of the quantile, interpolated within its bin. Omitted if the quantile may lie outside the bins or among the suppressed values.
                                   type: number
                               required:
                                 - quantile
@@ -784,7 +784,7 @@ spec:
                         type: object
                         properties:
                           category:
-                            description: Omitted for the rows of no declared category.
+                            description: The groupBy value. Omitted for all other rows.
                             type: string
                             maxLength: 64
                           rows:
@@ -811,7 +811,7 @@ spec:
                                   minimum: 0
                                   description: Missing values.
                                 mean:
-                                  description: Mean of the values. Omitted, like deviation, if most are withheld.
+                                  description: Mean of the values. If nodes withheld more than half of the values (see withheldFromMean), mean and deviation are omitted.
                                   type: number
                                 deviation:
                                   description: Sample standard deviation.
@@ -819,7 +819,7 @@ spec:
                                 withheldFromMean:
                                   type: integer
                                   minimum: 0
-                                  description: Values that mean and deviation omit, as they would reveal single cells.
+                                  description: Number of values that nodes left out of mean and deviation, because these figures would have revealed single values.
                                 histogram:
                                   description: Values per bin or category.
                                   maxItems: 128
@@ -842,7 +842,7 @@ spec:
                                 suppressed:
                                   type: integer
                                   minimum: 0
-                                  description: Values that the histogram and quantiles omit, as their cells were small.
+                                  description: Number of values left out of the histogram and quantiles, because their bin or category had too few rows on a node.
                                 quantiles:
                                   description: Quantiles, estimated from the histogram.
                                   maxItems: 16
@@ -854,7 +854,7 @@ spec:
                                         type: number
                                         description: The requested quantile.
                                       value:
-                                        description: Interpolated within its bin. Omitted if it may be outside the bins or among the suppressed values.
+                                        description: Estimate of the quantile, interpolated within its bin. Omitted if the quantile may lie outside the bins or among the suppressed values.
                                         type: number
                                     required:
                                       - quantile
@@ -869,7 +869,7 @@ spec:
                     omittedZones:
                       type: integer
                       minimum: 0
-                      description: Zones of the result. All are omitted, because a zone may be one node.
+                      description: Number of zones in the result. The record omits them all, because a zone may be a single node.
                     omittedGroups:
                       type: integer
                       minimum: 0

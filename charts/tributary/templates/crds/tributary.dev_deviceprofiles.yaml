@@ -209,14 +209,14 @@ spec:
                               - Parquet
                               - Masks
                               - None
-                            description: "Folder: a directory's name is the class of its files. Table: a file lists file names and labels. LabelStudio: the same, exported by Label Studio as JSON, JSON-MIN or CSV. Parquet: each row has an image or a recording and its labels, as on Hugging Face; this is the default for .parquet files if the model takes images or audio. Masks: each image has a PNG with the class of each pixel. None: no labels, as for an autoencoder."
+                            description: "Folder: a directory's name is the class of its files. Table: a file lists file names and labels. LabelStudio: such a list, exported by Label Studio as JSON, JSON-MIN or CSV. Parquet: each row has an image or a recording and its labels, as on Hugging Face; this is the default for .parquet files if the model takes images or audio. Masks: each image has a PNG with the class of each pixel. None: no labels, as for an autoencoder."
                           level:
-                            description: "Folder only: the directory that names the class. 1 is directly below hostPath; -1 holds the file. Default: the first directory that a wildcard of files matches."
+                            description: "Folder only: the directory that names the class. 1 is the directory directly below hostPath, and -1 is the directory that holds the file. Default: the first directory that a wildcard of files matches."
                             type: integer
                             minimum: -16
                             maximum: 16
                           file:
-                            description: "Relative to hostPath. Table, required: the table of file names and labels. LabelStudio: the export; default: the newest one with a name such as project-1-at-2026-12-31-….json. Masks: the colors of the classes, as in labelmap.txt of CVAT or label_colors.txt of CamVid."
+                            description: Path of a file, relative to hostPath. Type Table requires it, and reads file names and labels from it. For LabelStudio, it is the export, by default the newest one with a name such as project-1-at-2026-12-31-….json. For Masks, it lists the colors of the classes, like labelmap.txt of CVAT or label_colors.txt of CamVid.
                             type: string
                             maxLength: 256
                             x-kubernetes-validations:
@@ -224,7 +224,7 @@ spec:
                                 message: must be a path below hostPath, such as labels.csv, without hidden or parent directories, control characters, $, * or ?
                                 messageExpression: "'\"' + self + '\": must be a path below hostPath, such as labels.csv, without hidden or parent directories, control characters, $, * or ?'"
                           fileColumn:
-                            description: "Table and LabelStudio: the column of file names. Parquet: that of the images or recordings. Default: a column with a name such as file, filename, path, image or id. If no listed path exists, the file name alone decides. A name that fits several files labels none."
+                            description: "Table and LabelStudio: the column of file names. Parquet: the column of images or recordings. Default: a column with a name such as file, filename, path, image or id. If none of the listed paths exists, files are matched by name alone. A name that matches several files labels none of them."
                             type: string
                             minLength: 1
                             maxLength: 256
@@ -245,7 +245,7 @@ spec:
                                 message: must be a suffix such as _mask, using letters, digits, -, _ and .
                                 messageExpression: "'\"' + self + '\": must be a suffix such as _mask, using letters, digits, -, _ and .'"
                           colors:
-                            description: "Masks only: the class of each color. Any other color has the value 255, which skips the mask unless it is in the EdgeModel's ignore."
+                            description: "Masks only: the class of each color. Any other color is read as 255. A mask with such a color is skipped, unless the EdgeModel's ignore lists 255."
                             minItems: 1
                             maxItems: 256
                             type: array
@@ -318,7 +318,7 @@ spec:
                           maxLength: 256
                         x-kubernetes-list-type: set
                       weightColumn:
-                        description: "Column of sample weights, from 0 to 1e12, for losses, metrics and baselines. It is not a default input, and 0 skips a sample. A window has the weight of the row with its first label. Weights compare the samples of one node: the merge still counts samples, as do scales, Balanced class weights and anomaly thresholds. With privacy, metrics ignore the weights. Container trainers do not get them."
+                        description: Column of sample weights, from 0 to 1e12, for losses, metrics and baselines. The column is not an input by default. A weight of 0 skips the sample. A window has the weight of the row with its first label. Weights matter only among the samples of one node. The merge, scales, Balanced class weights and anomaly thresholds count samples without their weights. With privacy, metrics ignore the weights. Container trainers do not get them.
                         type: string
                         minLength: 1
                         maxLength: 256
@@ -426,7 +426,7 @@ spec:
                           maxLength: 256
                         maxProperties: 256
                       where:
-                        description: "Keeps only the rows that have one of the listed values in each of these columns, such as { Quality: [Good] }. Case and a trailing .0 make no difference, and the values of columns do not apply. In a long table, the other rows are bad readings."
+                        description: "Keeps only the rows that have one of the listed values in each of these columns, such as { Quality: [Good] }. Case and a trailing .0 make no difference. Cells are compared before the replacements in columns[].values. With longForm, the rows that do not match count as bad readings."
                         type: object
                         additionalProperties:
                           minItems: 1
@@ -465,7 +465,7 @@ spec:
                               - Compact
                               - Excel
                           pattern:
-                            description: Notation of column for strftime, such as "%y%m%d_%H%M%S", if no format fits. Month names are English. %Z reads UTC and GMT, and takes any other name for timeZone.
+                            description: strftime pattern of the time column, such as "%y%m%d_%H%M%S", for times that no format fits. Month names are English. %Z recognizes UTC and GMT, and treats any other zone name as timeZone.
                             type: string
                             maxLength: 64
                             x-kubernetes-validations:
@@ -519,7 +519,7 @@ spec:
                             minLength: 1
                             maxLength: 256
                           timeZone:
-                            description: "Default: time.timeZone, or the sensor's timeZone, or UTC."
+                            description: "Time zone of these columns. Default: time.timeZone, the sensor's, or UTC."
                             type: string
                             maxLength: 64
                             x-kubernetes-validations:
@@ -531,7 +531,7 @@ spec:
                             message: must name hour, weekday or weekend
                           - rule: (!has(self.hour) || !has(self.weekday) || self.hour != self.weekday) && (!has(self.hour) || !has(self.weekend) || self.hour != self.weekend) && (!has(self.weekday) || !has(self.weekend) || self.weekday != self.weekend)
                             message: must give each column another name
-                        description: Derives input columns from each row's time, which for a step is its start. They hide stored columns of the same names. Requires time or sensor.
+                        description: Derives input columns from each row's time. A row that combines a step has the time of the step's start. The derived columns hide stored columns of the same names. Requires time or sensor.
                       groupBy:
                         minItems: 1
                         maxItems: 8
@@ -556,7 +556,7 @@ spec:
                             minLength: 1
                             maxLength: 256
                           stepSeconds:
-                            description: "For tags recorded at different times: the last value of each tag within a step forms one row. If unset, only values with identical timestamps do."
+                            description: "For tags recorded at different times: the last value of each tag within a step forms one row. If unset, only values with identical timestamps form a row."
                             type: number
                             minimum: 0
                             exclusiveMinimum: true
@@ -572,7 +572,7 @@ spec:
                         type: object
                         properties:
                           completeFrom:
-                            description: "Time from which the log lacks no row. Default: always."
+                            description: Time from which the log is complete. If unset, there is no such limit.
                             type: string
                             maxLength: 25
                             x-kubernetes-validations:
@@ -580,7 +580,7 @@ spec:
                                 message: must be a time such as 2026-03-01T00:00:00Z
                                 messageExpression: "'\"' + self + '\": must be a time such as 2026-03-01T00:00:00Z'"
                           completeUntil:
-                            description: "Time until which the log lacks no row. LastRow: its newest row that where keeps, except those dated after the file was written. FileTime: when its newest file was written, which copying may change. Default: LastRow."
+                            description: "Time until which the log is complete. LastRow: the time of the newest row that passes the filter in where; rows dated after the file was written do not count. FileTime: the time when the newest file was written, which copying the file may change. Default: LastRow."
                             type: string
                             maxLength: 25
                             x-kubernetes-validations:
@@ -592,9 +592,9 @@ spec:
                             type: integer
                             minimum: 0
                             maximum: 31536000
-                        description: "For a table from which an EdgeModel's outputs.later takes labels: the period that it covers. Samples whose wait is not within that period are skipped."
+                        description: "For a table from which an EdgeModel's outputs.later takes labels: the period that it covers. A sample is skipped unless the log covers all of the later.withinSeconds that follow it."
                       columns:
-                        description: Columns that are read like a sensor's properties. A missing value in them does not fail the node, and on, off, yes and no are numbers.
+                        description: Rules for reading single columns, like those for a sensor's properties. In a listed column, a missing value does not fail the node, and the words on, off, yes and no are read as numbers.
                         minItems: 1
                         maxItems: 256
                         type: array
@@ -654,7 +654,7 @@ spec:
                                   message: must not be greater than maximum
                                   fieldPath: .minimum
                             whenMissing:
-                              description: "Skip: a bad reading ends the held value, and a sample without a value is skipped unless the EdgeModel's missing fills it. Hold: the last good value stays, up to carryForwardSeconds. Default: Skip."
+                              description: "What happens after a bad reading. Skip: the last good value is no longer carried forward, and a sample without a value is skipped unless the EdgeModel's field missing fills it. Hold: the last good value is still carried forward, up to carryForwardSeconds. Default: Skip."
                               type: string
                               enum:
                                 - Skip
@@ -666,7 +666,7 @@ spec:
                                 - Refuse
                                 - Missing
                             carryForwardSeconds:
-                              description: "For values written only on change: a row without the value reuses its group's last one, up to this age. With Count, it limits how long a group's silence is filled with 0. Requires time."
+                              description: "For values written only on change: a row without the value reuses its group's last one, up to this age. With aggregate Count, a group that has no readings gets counts of 0 for at most this long. Requires time."
                               type: integer
                               minimum: 1
                               maximum: 31536000
@@ -699,7 +699,7 @@ spec:
                         exclusiveMinimum: true
                         maximum: 31622400
                       fillSteps:
-                        description: "Whether a step or time without any valid reading gets a row of held values and zero counts. A sensor stores no such row. Default: true."
+                        description: "If true, a step or timestamp without any valid reading still gets a row, with carried-forward values and counts of 0. Set false to get the same rows as from a sensor. Default: true."
                         type: boolean
                       reread:
                         description: "Never: a pod reads the data once, when it first trains. EachRound: it rereads the data before each round. Default: Never."
@@ -708,7 +708,7 @@ spec:
                           - Never
                           - EachRound
                       minCellCount:
-                        description: "Statistics tasks suppress bins, categories and groups with fewer rows on a node. A campaign can raise this floor but not lower it. Default: 10."
+                        description: "Statistics tasks suppress the bins, categories and groups that have fewer rows than this on a node. A campaign can raise this floor but not lower it. Default: 10."
                         type: integer
                         minimum: 1
                         maximum: 1000000
@@ -1067,7 +1067,7 @@ spec:
                           - SparkplugB
                           - JPEG
                       batch:
-                        description: Field of a JSON message that holds a list of readings. A top-level list and Telegraf's metrics need no setting, but . makes each entry of a top-level list a reading of its own. The paths of device and timestamp fall back to the enclosing message.
+                        description: Field of a JSON message that holds a list of readings. A top-level list and Telegraf's field metrics are detected without this setting. Set it to a single dot to force each entry of a top-level list to be a separate reading. If an entry lacks device or timestamp, they are read from the enclosing message.
                         type: string
                         minLength: 1
                         maxLength: 256
@@ -1078,7 +1078,7 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 256
-                            description: Name of the flag beside each property's field, such as q, or else its path in the message.
+                            description: Name of the quality flag beside each property's field, such as q. If no such field is there, this is the flag's path in the message.
                           good:
                             x-kubernetes-list-type: set
                             description: 'Flags of a good value, in any case. Default: "true", "1", "192" and Good.'
@@ -1216,7 +1216,7 @@ spec:
                                   message: must not be greater than maximum
                                   fieldPath: .minimum
                             whenMissing:
-                              description: "Skip: a bad reading ends the held value, and a sample without a value is skipped unless the EdgeModel's missing fills it. Hold: the last good value stays, up to carryForwardSeconds. Default: Skip."
+                              description: "What happens after a bad reading. Skip: the last good value is no longer carried forward, and a sample without a value is skipped unless the EdgeModel's field missing fills it. Hold: the last good value is still carried forward, up to carryForwardSeconds. Default: Skip."
                               type: string
                               enum:
                                 - Skip
@@ -1482,7 +1482,7 @@ spec:
                         x-kubernetes-validations:
                           - rule: has(self.atLeast) != has(self.class)
                             message: set exactly one of atLeast and class
-                        description: Sent when the prediction reaches the threshold or is the class.
+                        description: Sent when the prediction reaches switchOn.atLeast, or equals switchOn.class.
                       switchOff:
                         type: object
                         properties:
@@ -1505,7 +1505,7 @@ spec:
                         x-kubernetes-validations:
                           - rule: has(self.below) != has(self.class)
                             message: set exactly one of below and class
-                        description: Sent when the prediction falls below the threshold or is the class. Between the thresholds, and for other classes, the state is kept.
+                        description: Sent when the prediction is less than switchOff.below, or equals switchOff.class. Between the thresholds, and for other classes, the state is kept.
                       setPoint:
                         type: object
                         properties:
@@ -1813,7 +1813,7 @@ spec:
                       failing:
                         type: integer
                         minimum: 0
-                        description: Those of them that report a problem with it.
+                        description: Connected collectors that report a problem with it.
                       devices:
                         type: integer
                         minimum: 0
@@ -1846,7 +1846,7 @@ spec:
                       failing:
                         type: integer
                         minimum: 0
-                        description: Those of them that report a problem with it.
+                        description: Connected collectors that report a problem with it.
                       failSafeNodes:
                         type: integer
                         minimum: 0
@@ -1873,7 +1873,7 @@ spec:
                         maxLength: 253
                         description: Name of the node.
                       source:
-                        description: The sensor, actuator or offered model, if it is about one.
+                        description: The sensor, actuator or offered model that has the problem.
                         type: string
                         maxLength: 253
                       reason:
@@ -1919,11 +1919,11 @@ spec:
                     stale:
                       type: integer
                       minimum: 0
-                      description: Those of them whose node is not connected.
+                      description: Twins whose node is not connected.
                     predicted:
                       type: integer
                       minimum: 0
-                      description: Those of them that have a prediction.
+                      description: Twins that have a prediction.
                     silentNodes:
                       type: integer
                       minimum: 0
@@ -1940,7 +1940,7 @@ spec:
                     - stale
                     - predicted
                     - silentNodes
-                  description: The twins of the data sets with report.
+                  description: Counts of the twins of all data sets that set the field report.
                 offeredVersions:
                   description: Versions that the connected collectors announce to microcontrollers.
                   maxItems: 50
@@ -2000,7 +2000,7 @@ spec:
                         maxLength: 32768
                         description: Human-readable details.
                       details:
-                        description: Facts of the message, for programs.
+                        description: The facts of the message, in machine-readable form.
                         type: object
                         properties:
                           datasets:

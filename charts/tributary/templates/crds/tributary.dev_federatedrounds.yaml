@@ -189,7 +189,7 @@ spec:
                                 maxLength: 256
                                 description: Name of the column in the data set.
                               binEdges:
-                                description: Edges of the histogram, from which quantiles are estimated. A bin includes its lower edge, and the last bin both edges. If unset, a number has only a mean and deviation.
+                                description: Edges of the histogram, from which quantiles are estimated. A bin includes its lower edge, and the last bin both edges. If unset, a numeric column gets only a mean and a standard deviation.
                                 minItems: 2
                                 maxItems: 129
                                 type: array
@@ -221,7 +221,7 @@ spec:
                             - name
                           description: Columns to describe.
                         groupBy:
-                          description: Also describes the columns for each category of this column.
+                          description: Also computes the statistics separately for each category of one column.
                           type: object
                           properties:
                             column:
@@ -238,7 +238,7 @@ spec:
                                 minLength: 1
                                 maxLength: 64
                               x-kubernetes-list-type: set
-                              description: One group per value. All other rows form a last group.
+                              description: Values that each form a group. Rows with any other value form one more group.
                           required:
                             - column
                             - categories
@@ -263,7 +263,7 @@ spec:
                               message: must be a label key such as site or example.com/site
                               messageExpression: "'\"' + self + '\": must be a label key such as site or example.com/site'"
                         minCellCount:
-                          description: Nodes suppress bins, categories and groups with fewer rows. The data set's minCellCount in the DeviceProfile applies if it is higher.
+                          description: Each node suppresses the bins, categories and groups that have fewer rows than this. If the data set's minCellCount in the DeviceProfile is higher, that value applies.
                           type: integer
                           minimum: 1
                           maximum: 1000000
@@ -281,7 +281,7 @@ spec:
                           fieldPath: .quantiles
                         - rule: "self.columns.map(c, c.name) == oldSelf.columns.map(c, c.name) && self.columns.map(c, has(c.binEdges) ? c.binEdges : []) == oldSelf.columns.map(c, has(c.binEdges) ? c.binEdges : []) && self.columns.map(c, has(c.categories) ? c.categories.map(x, x) : []) == oldSelf.columns.map(c, has(c.categories) ? c.categories.map(x, x) : []) && (!has(self.groupBy) || !has(oldSelf.groupBy) || self.groupBy.categories.map(x, x) == oldSelf.groupBy.categories.map(x, x)) && (!has(self.quantiles) || !has(oldSelf.quantiles) || self.quantiles.map(x, x) == oldSelf.quantiles.map(x, x))"
                           message: "the lists cannot be changed or reordered: create another FederatedRound"
-                      description: The statistics to compute. There is no minimum or maximum, because each is a single cell.
+                      description: The statistics to compute. Minimum and maximum are not offered, as each reveals one row.
                   x-kubernetes-validations:
                     - rule: "!has(self.evaluation) || self.type == 'Evaluation'"
                       message: evaluation requires type Evaluation
@@ -402,12 +402,12 @@ spec:
                               - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                                 message: operators In and NotIn require values; Exists and DoesNotExist must have none
                     perRound:
-                      description: "Maximum nodes per round, apart from overProvision and probes, sampled again each round; with FedBuff, maximum concurrent nodes. Default: every matching Ready node."
+                      description: "Maximum number of nodes that are drawn for each round. overProvision and probes of slow nodes can add more. With FedBuff, the maximum number of nodes that train at once. Default: every matching Ready node."
                       type: integer
                       minimum: 1
                       maximum: 10000
                     overProvision:
-                      description: Asks this many times perRound nodes, rounded up. The round closes with the first perRound updates. If unset, the round waits for every node that it asked.
+                      description: "Factor by which a round asks more nodes than perRound, rounded up: with 1.3 and perRound 10, it asks 13. The round closes with the first perRound updates. If unset, the round waits for every node that it asked."
                       type: number
                       minimum: 1
                       maximum: 3
@@ -421,7 +421,7 @@ spec:
                           enum:
                             - Random
                             - Utility
-                      description: How nodes are drawn. Nodes that cannot make the deadline are left out; those whose link would suffice are probed now and then. If unset, the draw is random and includes them.
+                      description: How nodes are drawn. If set, rounds skip the nodes that are expected to miss the deadline. A skipped node whose link is fast enough is probed, that is, asked again now and then. If unset, the draw is random and includes slow nodes.
                     minCharge:
                       description: A node on battery is asked only with at least this charge, such as 40%.
                       type: string
@@ -431,7 +431,7 @@ spec:
                           message: must be a percentage from 1% to 100%
                           messageExpression: "'\"' + self + '\": must be a percentage from 1% to 100%'"
                     maxRefusals:
-                      description: A node is no longer drawn once this many of its updates were rejected. A round counts at most ten per node. Unlimited if unset.
+                      description: A node is no longer drawn once this many of its updates were rejected. At most ten rejections count per node and round. Unlimited if unset.
                       type: integer
                       minimum: 1
                       maximum: 100
@@ -464,7 +464,7 @@ spec:
                       description: Nodes that are drawn again after they reached maxRefusals.
                     windows:
                       x-kubernetes-list-type: atomic
-                      description: When rounds may run. A round starts only if its deadlines end within the window or, if the window is too short for that, in its first half. Windows that touch or overlap count as one. If unset, at any time.
+                      description: When rounds may run. A round starts only if its deadlines end within the window. If the window is too short for that, a round may start in the first half of the window. Windows that touch or overlap count as one. If unset, at any time.
                       minItems: 1
                       maxItems: 8
                       type: array
@@ -534,7 +534,7 @@ spec:
                       description: If true, until and BestRound use the evaluators' metrics instead of the held-out ones.
                       type: boolean
                     mustImprove:
-                      description: If true, a round is published only if its until.metric, or else its loss, beats that of the base version on the evaluators' data. Without both scores, it is not published.
+                      description: If true, a round is published only if its until.metric, or else its loss, beats that of the base version on the evaluators' data. If either score is missing, the round is not published.
                       type: boolean
                     unprotected:
                       description: Must be true with spec.privacy. It confirms that no protection covers the evaluators' data.
@@ -566,7 +566,7 @@ spec:
                       maximum: 604800
                     maxAttempts:
                       default: 3
-                      description: "Total attempts per round before the campaign fails with QuorumNotReached. Accepted updates carry over; one extra attempt is made if the quorum was reached after the last one. Default: 3."
+                      description: "Total attempts per round before the campaign fails with QuorumNotReached. Accepted updates carry over to the next attempt. If the quorum is reached only after the last attempt, the round gets one more. Default: 3."
                       type: integer
                       minimum: 1
                       maximum: 100
@@ -648,7 +648,7 @@ spec:
                                 maxLength: 128
                                 description: Name that the trainer reports, such as eval_acc. One with spaces or brackets needs reportAs.
                               reportAs:
-                                description: "Name in the status, in until.metric and in published versions: one of Tributary's, such as accuracy, or your own. Several entries may share it, such as train_loss and eval_loss for loss. If a result has several, the first declared one counts. Default: name."
+                                description: "Name in the status, in until.metric and in published versions: one of Tributary's, such as accuracy, or your own. Several entries may share it, such as train_loss and eval_loss for loss. If a result has several metrics that share the name, the first one in this list counts. Default: name."
                                 type: string
                                 maxLength: 63
                                 x-kubernetes-validations:
@@ -682,7 +682,7 @@ spec:
                           default:
                             - "*.running_mean"
                             - "*.running_var"
-                          description: "Tensors that are averaged exactly, without codec or server optimizer, besides the buffers that the model's file records. * is a wildcard. Default: *.running_mean and *.running_var."
+                          description: "Names of tensors that are averaged exactly, without codec or server optimizer. The buffers that the model's file records are averaged in this way too. * is a wildcard. Default: *.running_mean and *.running_var."
                           maxItems: 64
                           type: array
                           items:
@@ -692,7 +692,7 @@ spec:
                           x-kubernetes-list-type: atomic
                         startTimeoutSeconds:
                           default: 300
-                          description: "Seconds that the trainer may take to ask for a waiting task, for example while it loads, before its node fails the round. At most 80% of the round's deadline applies. Default: 300."
+                          description: "Seconds that a task may wait for the trainer to ask for it, for example while the trainer loads. After that, the node fails the round. The wait is capped at 80% of the round's deadline. Default: 300."
                           type: integer
                           minimum: 1
                           maximum: 86400
@@ -739,7 +739,7 @@ spec:
                               message: requests.memory must not exceed limits.memory
                               fieldPath: .requests
                         supplementalGroups:
-                          description: Further group IDs of the pod, such as that of video on a Jetson. The chart must allow them.
+                          description: Further group IDs of the pod, such as 44 (video) on a Jetson. The chart must allow them.
                           minItems: 1
                           maxItems: 16
                           type: array
@@ -791,7 +791,7 @@ spec:
                               message: must be at least 0.001
                         histograms:
                           default: Masked
-                          description: "Masked: the hub sees only the sums of groups of nodes. Plain: the hub and edge controllers see each node's histograms, and can rebuild much of its binned rows from them; two nodes and zones need this. Default: Masked."
+                          description: "Masked: the hub sees only the sums of groups of nodes. Plain: the hub and edge controllers see each node's histograms, and can rebuild much of its binned rows from them. A campaign with zones, or with only two nodes, needs Plain. Default: Masked."
                           type: string
                           enum:
                             - Masked
@@ -1207,7 +1207,7 @@ spec:
                           fieldPath: .type
                     epochs:
                       default: 1
-                      description: "Passes over a node's training samples per round. With a Rows guarantee, a pass is 1 / samplingRate steps, or minRows samples. Default: 1."
+                      description: "Passes over a node's training samples per round. Under a Rows guarantee, one pass is 1 / samplingRate steps or, if minRows is set instead, minRows samples. Default: 1."
                       type: integer
                       minimum: 1
                       maximum: 1000
@@ -1219,7 +1219,7 @@ spec:
                         - Balanced
                         - SquareRoot
                     storeClassWeights:
-                      description: If true, each version's metadata says by how much classWeights have raised the odds of each class, so that tributary predict, the calibration and twins show real probabilities. The hub measures that on the held-out samples, so nodes also send the statistics of auc. The predicted class and an agent's scores stay the same. The weights reveal the share of each class.
+                      description: If true, each version's metadata has a weight per class that says how much classWeights have inflated its scores. tributary predict, the charts of a simulation and twins use these weights to show real probabilities. The hub measures the weights on the held-out samples, so nodes also send score histograms, as they do for auc. The predicted class and an agent's scores stay the same. The weights reveal the share of each class.
                       type: boolean
                     augmentation:
                       type: object
@@ -1256,7 +1256,7 @@ spec:
                           minimum: 0
                           exclusiveMinimum: true
                           maximum: 40
-                      description: Random changes to training samples, drawn from the seed. They apply in the order of these fields, before normalization. Evaluation uses none. All but horizontalFlip prevent caching the features of a frozen backbone during training.
+                      description: Random changes to training samples, drawn from the seed. They apply in the order of these fields, before normalization. Evaluation uses none. With any change other than horizontalFlip, training cannot cache the features of a frozen backbone.
                     gradientClipping:
                       type: object
                       properties:
@@ -1277,7 +1277,7 @@ spec:
                         - maximum
                       description: Clips the gradient of each step.
                     output:
-                      description: "Model output to train and evaluate; optional if there is only one. Parameters used only by other outputs are unchanged, and published versions keep all outputs. With loss Model: the prediction that metrics use."
+                      description: Model output to train and evaluate; optional if there is only one. Parameters used only by other outputs are unchanged, and published versions keep all outputs. With loss.type Model, it names the prediction that the metrics are computed from.
                       type: string
                       minLength: 1
                       maxLength: 512
@@ -1347,13 +1347,13 @@ spec:
                       pattern: ^([0-9]+|[0-9]+\.[0-9]+)(m|k|Ki|M|Mi|G|Gi|T|Ti)?$
                     batchSize:
                       default: 32
-                      description: "Samples per optimizer step. With a guarantee's rows.samplingRate, it is the divisor of each step: use the batch of a node of average size. Default: 32."
+                      description: "Samples per optimizer step. With privacy.guarantee.rows.samplingRate, each step divides its summed gradients by this number, so set it to samplingRate times the training samples (or groups) of an average node. Default: 32."
                       type: integer
                       minimum: 1
                       maximum: 65536
                     threads:
                       default: 1
-                      description: "CPU threads per training pod; template.resources should request as many CPUs. If a step is long enough, threads split the batch. With gradientClipping, too little memory, or trainable BatchNormalization on a table they parallelize individual operators instead, which gains less. The same thread count gives bit-identical results on the same kind of processor; x64 and ARM64 round differently. Default: 1."
+                      description: "CPU threads per training pod; template.resources should request as many CPUs. If a step is long enough, threads split the batch. They parallelize individual operators instead, which gains less, if gradientClipping is set, if memory is short, or if a model for tables trains BatchNormalization. The same thread count gives bit-identical results on the same kind of processor; x64 and ARM64 round differently. Default: 1."
                       type: integer
                       minimum: 1
                       maximum: 64
@@ -1398,7 +1398,7 @@ spec:
                         - Stratified
                         - Groups
                     metrics:
-                      description: "Metrics to compute; docs/kinds/federatedround.md#metrics defines them. until.metric is always added. Default: all that suit the model, except auc and averagePrecision. With a container trainer: the metrics to compute from its statistics, which are forwarded only if this is set."
+                      description: "Metrics to compute; docs/kinds/federatedround.md#metrics defines them. until.metric is always added. Default: all that suit the model, except auc and averagePrecision. With a container trainer, these metrics are computed from the statistics that the trainer sends. Nodes forward those statistics only if this field is set."
                       minItems: 1
                       maxItems: 16
                       type: array
@@ -1420,7 +1420,7 @@ spec:
                       x-kubernetes-list-type: set
                     deadlineSeconds:
                       default: 120
-                      description: "Seconds that a round waits for evaluations after merging. Metrics cover those received. Default: 120."
+                      description: "Seconds that a round waits for evaluations after merging. Later evaluations do not count. Default: 120."
                       type: integer
                       minimum: 1
                       maximum: 86400
@@ -1864,7 +1864,7 @@ spec:
                           fieldPath: .type
                       description: "Scales each update down to a norm, which limits the influence of one node. The norm covers running statistics too. A late update is clipped with the norm of its own round. Default: no clipping."
                     maxSamples:
-                      description: An update weighs at most as much as this many samples, whatever its node claims. Unlimited if unset.
+                      description: Limits an update's weight in the merge. If a node claims more samples than this, only this many count. Unlimited if unset.
                       type: integer
                       minimum: 1
                       maximum: 1000000000
@@ -1900,9 +1900,9 @@ spec:
                           type: integer
                           minimum: 1
                           maximum: 10000
-                          description: Rounds that the noise is calibrated for; the limit of spec.rounds.
+                          description: Rounds that the noise is calibrated for. spec.rounds cannot exceed it.
                         maxMetric:
-                          description: Only one metric is released. If unset, it is accuracy. If set, it is until.metric, or else loss, with values clamped to 0…maxMetric.
+                          description: Upper bound on each value that enters the metric; values are clamped to 0…maxMetric. A campaign with a guarantee reports only one metric. If maxMetric is set, that metric is until.metric, or else loss. If unset, it is accuracy.
                           type: number
                           minimum: 0
                           exclusiveMinimum: true
@@ -1918,7 +1918,7 @@ spec:
                               exclusiveMinimum: true
                               maximum: 1000000000
                             samplingRate:
-                              description: Share of a node's samples or groups in each step. A round has training.epochs / samplingRate steps. Every node divides by training.batchSize, so a larger node moves the model further, and no node is too small.
+                              description: Share of a node's samples or groups in each step. A round has training.epochs / samplingRate steps. Every node divides a step's summed gradients by training.batchSize, so a node with more samples moves the model further. Nodes need no minimum number of samples.
                               type: number
                               minimum: 0
                               exclusiveMinimum: true
@@ -1934,7 +1934,7 @@ spec:
                                 maxLength: 256
                               x-kubernetes-list-type: atomic
                             minRows:
-                              description: In place of samplingRate, treats every node like one with this many training samples, after the holdout. A node with fewer fails with DatasetTooSmall. A higher value needs less noise.
+                              description: Older alternative to samplingRate. Every node is treated as if it had this many training samples, not counting held-out ones. A node with fewer fails with DatasetTooSmall. A higher value needs less noise.
                               type: integer
                               minimum: 2
                               maximum: 1000000000
@@ -2104,7 +2104,7 @@ spec:
                             - Int8
                             - Int4
                     linkFraction:
-                      description: "Share of a node's link (from its DeviceProfile): of its upload rate for all uploads of the campaign together, and of its download rate for each download; at least 1 KiB/s. An edge controller uses its node's share or, if that node does not train, the lowest in its zone. Unlimited if unset."
+                      description: Share of a node's link, as its DeviceProfile declares it, that the campaign may use. All uploads together get this share of the upload rate, and each download gets this share of the download rate. The limit is never below 1 KiB/s. An edge controller has its node's limit or, if that node does not train, the lowest limit in its zone. Unlimited if unset.
                       type: number
                       minimum: 0
                       exclusiveMinimum: true
@@ -2119,7 +2119,7 @@ spec:
                   properties:
                     minSamples:
                       default: 20
-                      description: "Minimum samples per node, and values per column, for statistics to be reported. It counts rows, not people. A mean of few values would reveal too much. Default: 20."
+                      description: "A node reports statistics only if it has this many samples, and only for columns with this many values. It counts rows, not people. A mean of few values would reveal too much. Default: 20."
                       type: integer
                       minimum: 2
                       maximum: 1000000
@@ -2276,7 +2276,7 @@ spec:
                                   messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
                             lostAfterSeconds:
                               default: 60
-                              description: "Seconds that the node may be not Ready, with the controller also disconnected from the hub, before the controller is considered lost. Kubernetes needs about 50 s to notice an unreachable node. A deleted node is lost immediately. A pod that cannot start (image pull failure, crash loop) gets the same timeout, at least a minute, doubled in each epoch up to an hour. Default: 60."
+                              description: "A controller counts as lost after this many seconds in which its node is not Ready and it is disconnected from the hub. Kubernetes needs about 50 s to notice an unreachable node. A deleted node is lost immediately. A pod that cannot start (image pull failure, crash loop) gets the same timeout, but at least a minute. That timeout doubles with each new placement, up to an hour. Default: 60."
                               type: integer
                               minimum: 0
                               maximum: 604800
@@ -3082,7 +3082,7 @@ spec:
                     wanted:
                       type: integer
                       minimum: 0
-                      description: Nodes selected for the current round; with overProvision, perRound; with FedBuff, the buffer size.
+                      description: "Updates that the current round expects: one per selected node. With overProvision, this is perRound. With FedBuff, it is the buffer size."
                     late:
                       description: Late updates. Omitted if there are none.
                       type: object
@@ -3114,7 +3114,7 @@ spec:
                   type: string
                   format: date-time
                 waitedSeconds:
-                  description: Seconds of startDeadlineSeconds that were used before a wait for a window, a data allowance or charge stopped the clock.
+                  description: Seconds that had counted toward startDeadlineSeconds when its clock last stopped. The clock stops while the campaign waits for a window, a data allowance or battery charge.
                   type: integer
                   minimum: 0
                 nextStart:
@@ -3126,7 +3126,7 @@ spec:
                   type: string
                   format: date-time
                 metric:
-                  description: "METRIC column: metric of the last finished round, or of the best or last finite round once that is published."
+                  description: "METRIC column: the metric of the last finished round. If the campaign has published its best round, or its last round before training diverged, the column shows that round instead."
                   type: string
                   maxLength: 32
                 metricName:
@@ -3167,7 +3167,7 @@ spec:
                       wanted:
                         type: integer
                         minimum: 0
-                        description: Selected nodes; with overProvision, perRound; with FedBuff, the buffer size.
+                        description: "Expected updates: one per selected node. With overProvision, this is perRound. With FedBuff, it is the buffer size."
                       samples:
                         type: integer
                         minimum: 0
@@ -3238,7 +3238,7 @@ spec:
                             maxProperties: 64
                             description: Metrics of the merged model over all of these evaluators' samples.
                           partial:
-                            description: True if an evaluator's score is missing or its data has changed. These metrics then decide nothing.
+                            description: True if an evaluator's score is missing or its data has changed. chooseRound and mustImprove then do not use these metrics.
                             type: boolean
                         required:
                           - nodes
@@ -3298,7 +3298,7 @@ spec:
                   type: string
                   maxLength: 253
                 finalSpec:
-                  description: A hash of each field of the spec when the campaign ended, by which later edits are reported.
+                  description: A hash of each field of the spec when the campaign ended. The operator uses the hashes to report later edits.
                   type: object
                   additionalProperties:
                     type: string
@@ -3335,7 +3335,7 @@ spec:
                           description: Epsilon after maxRounds rounds, from the spec.
                         delta:
                           type: number
-                          description: Delta of both epsilons, from the spec.
+                          description: The delta that epsilon and spentEpsilon hold for, from the spec.
                         noiseMultiplier:
                           type: number
                           description: Standard deviation of the noise divided by the clipping norm, per round (Nodes) or step (Rows).
@@ -3346,7 +3346,7 @@ spec:
                         - epsilon
                         - delta
                         - noiseMultiplier
-                      description: Differential privacy of this campaign alone. A version and a PrivacyBudget add up campaigns.
+                      description: Differential privacy of this campaign alone. Versions and PrivacyBudgets show totals.
                     secureAggregation:
                       description: Groups of the current round.
                       type: object
@@ -3372,7 +3372,7 @@ spec:
                               clampedValues:
                                 type: integer
                                 minimum: 0
-                                description: Changes that were cut off at maxChange, which is then too small. Omitted if there are none, or a guarantee hides them.
+                                description: Number of parameter changes that were clamped to maxChange. If there are any, maxChange is too small. Omitted if there are none, or if a guarantee hides the number.
                             required:
                               - state
                               - members
@@ -3450,7 +3450,7 @@ spec:
                           additionalProperties:
                             type: number
                           maxProperties: 64
-                          description: Its metrics on the same samples. A baseline has no loss, and Mean has no meanAbsoluteError.
+                          description: The baseline's metrics on the same samples as the model's. A baseline has no loss, and type Mean has no meanAbsoluteError.
                       required:
                         - type
                         - metrics
@@ -3468,12 +3468,12 @@ spec:
                           support:
                             type: integer
                             minimum: 0
-                            description: Labels of this class.
+                            description: Number of evaluated labels that have this class.
                           precision:
-                            description: Share of correct predictions. Omitted if never predicted.
+                            description: Share of the predictions of this class that were correct. Omitted if it was never predicted.
                             type: number
                           recall:
-                            description: Share of labels that were found. Omitted without labels.
+                            description: Share of the labels of this class that the model found. Omitted if it has no labels.
                             type: number
                         required:
                           - name
@@ -3495,7 +3495,7 @@ spec:
                             items:
                               type: integer
                               minimum: 0
-                            description: Labels of this class by predicted class, in the order of the rows.
+                            description: How often this true class was predicted as each class, in the order of the matrix's rows.
                         required:
                           - label
                           - predicted
@@ -3573,7 +3573,7 @@ spec:
                     - metrics
                     - nodes
                     - samples
-                  description: Details of the newest evaluated round; once the best or last finite round is published, of that round.
+                  description: Details of the newest evaluated round. If the campaign has published its best round, or its last round before training diverged, they describe that round instead.
                 evaluators:
                   type: object
                   properties:
@@ -3596,7 +3596,7 @@ spec:
                       maxProperties: 64
                       description: Metrics of the merged model over all of these evaluators' samples.
                     partial:
-                      description: True if an evaluator's score is missing or its data has changed. These metrics then decide nothing.
+                      description: True if an evaluator's score is missing or its data has changed. chooseRound and mustImprove then do not use these metrics.
                       type: boolean
                     round:
                       type: integer
@@ -3613,7 +3613,7 @@ spec:
                         type: number
                       maxProperties: 64
                     improved:
-                      description: Whether the round beats the base version in metricName. Unset without both scores.
+                      description: Whether the round beats the base version in metricName. Unset if either score is missing.
                       type: boolean
                     choseRound:
                       description: True if until or BestRound used these samples, which makes the metrics slightly optimistic.
@@ -3639,7 +3639,7 @@ spec:
                     - metrics
                     - round
                     - metricName
-                  description: The evaluators' scores of the newest finished round; once the campaign has chosen an earlier one as its result, of that round.
+                  description: The evaluators' scores of the newest finished round. If the campaign has chosen an earlier round as its result, they describe that round instead.
                 initial:
                   type: object
                   properties:
@@ -3690,7 +3690,7 @@ spec:
                       maxProperties: 64
                       description: All scalar metrics of this round, on the held-out samples.
                     chosenBy:
-                      description: Evaluators if the evaluators' data chose the round. Omitted if the held-out samples did.
+                      description: Set to Evaluators if their scores chose the round. Omitted if the held-out samples did.
                       type: string
                       maxLength: 32
                     metricError:
@@ -3735,10 +3735,10 @@ spec:
                     suppressedRows:
                       type: integer
                       minimum: 0
-                      description: Rows that all columns omit, because their node or group has too few rows.
+                      description: Rows left out of all statistics, because their node or group has too few rows.
                     suppressedShare:
                       type: number
-                      description: Share of all values, from 0 to 1, that is omitted for any of these reasons.
+                      description: Share of all values, from 0 to 1, that nodes suppressed or withheld to protect single rows.
                     columns:
                       maxItems: 64
                       type: array
@@ -3759,7 +3759,7 @@ spec:
                             minimum: 0
                             description: Missing values.
                           mean:
-                            description: Mean of the values. Omitted, like deviation, if most are withheld.
+                            description: Mean of the values. If nodes withheld more than half of the values (see withheldFromMean), mean and deviation are omitted.
                             type: number
                           deviation:
                             description: Sample standard deviation.
@@ -3767,7 +3767,7 @@ spec:
                           withheldFromMean:
                             type: integer
                             minimum: 0
-                            description: Values that mean and deviation omit, as they would reveal single cells.
+                            description: Number of values that nodes left out of mean and deviation, because these figures would have revealed single values.
                           histogram:
                             description: Values per bin or category.
                             maxItems: 128
@@ -3790,7 +3790,7 @@ spec:
                           suppressed:
                             type: integer
                             minimum: 0
-                            description: Values that the histogram and quantiles omit, as their cells were small.
+                            description: Number of values left out of the histogram and quantiles, because their bin or category had too few rows on a node.
                           quantiles:
                             description: Quantiles, estimated from the histogram.
                             maxItems: 16
@@ -3802,7 +3802,7 @@ spec:
                                   type: number
                                   description: The requested quantile.
                                 value:
-                                  description: Interpolated within its bin. Omitted if it may be outside the bins or among the suppressed values.
+                                  description: Estimate of the quantile, interpolated within its bin. Omitted if the quantile may lie outside the bins or among the suppressed values.
                                   type: number
                               required:
                                 - quantile
@@ -3837,7 +3837,7 @@ spec:
                         type: object
                         properties:
                           category:
-                            description: Omitted for the rows of no declared category.
+                            description: The groupBy value. Omitted for all other rows.
                             type: string
                             maxLength: 64
                           rows:
@@ -3864,7 +3864,7 @@ spec:
                                   minimum: 0
                                   description: Missing values.
                                 mean:
-                                  description: Mean of the values. Omitted, like deviation, if most are withheld.
+                                  description: Mean of the values. If nodes withheld more than half of the values (see withheldFromMean), mean and deviation are omitted.
                                   type: number
                                 deviation:
                                   description: Sample standard deviation.
@@ -3872,7 +3872,7 @@ spec:
                                 withheldFromMean:
                                   type: integer
                                   minimum: 0
-                                  description: Values that mean and deviation omit, as they would reveal single cells.
+                                  description: Number of values that nodes left out of mean and deviation, because these figures would have revealed single values.
                                 histogram:
                                   description: Values per bin or category.
                                   maxItems: 128
@@ -3895,7 +3895,7 @@ spec:
                                 suppressed:
                                   type: integer
                                   minimum: 0
-                                  description: Values that the histogram and quantiles omit, as their cells were small.
+                                  description: Number of values left out of the histogram and quantiles, because their bin or category had too few rows on a node.
                                 quantiles:
                                   description: Quantiles, estimated from the histogram.
                                   maxItems: 16
@@ -3907,7 +3907,7 @@ spec:
                                         type: number
                                         description: The requested quantile.
                                       value:
-                                        description: Interpolated within its bin. Omitted if it may be outside the bins or among the suppressed values.
+                                        description: Estimate of the quantile, interpolated within its bin. Omitted if the quantile may lie outside the bins or among the suppressed values.
                                         type: number
                                     required:
                                       - quantile
@@ -3941,10 +3941,10 @@ spec:
                           suppressedRows:
                             type: integer
                             minimum: 0
-                            description: Rows that all columns omit, because their node or group has too few rows.
+                            description: Rows left out of all statistics, because their node or group has too few rows.
                           suppressedShare:
                             type: number
-                            description: Share of all values, from 0 to 1, that is omitted for any of these reasons.
+                            description: Share of all values, from 0 to 1, that nodes suppressed or withheld to protect single rows.
                           columns:
                             maxItems: 64
                             type: array
@@ -3965,7 +3965,7 @@ spec:
                                   minimum: 0
                                   description: Missing values.
                                 mean:
-                                  description: Mean of the values. Omitted, like deviation, if most are withheld.
+                                  description: Mean of the values. If nodes withheld more than half of the values (see withheldFromMean), mean and deviation are omitted.
                                   type: number
                                 deviation:
                                   description: Sample standard deviation.
@@ -3973,7 +3973,7 @@ spec:
                                 withheldFromMean:
                                   type: integer
                                   minimum: 0
-                                  description: Values that mean and deviation omit, as they would reveal single cells.
+                                  description: Number of values that nodes left out of mean and deviation, because these figures would have revealed single values.
                                 histogram:
                                   description: Values per bin or category.
                                   maxItems: 128
@@ -3996,7 +3996,7 @@ spec:
                                 suppressed:
                                   type: integer
                                   minimum: 0
-                                  description: Values that the histogram and quantiles omit, as their cells were small.
+                                  description: Number of values left out of the histogram and quantiles, because their bin or category had too few rows on a node.
                                 quantiles:
                                   description: Quantiles, estimated from the histogram.
                                   maxItems: 16
@@ -4008,7 +4008,7 @@ spec:
                                         type: number
                                         description: The requested quantile.
                                       value:
-                                        description: Interpolated within its bin. Omitted if it may be outside the bins or among the suppressed values.
+                                        description: Estimate of the quantile, interpolated within its bin. Omitted if the quantile may lie outside the bins or among the suppressed values.
                                         type: number
                                     required:
                                       - quantile
@@ -4025,7 +4025,7 @@ spec:
                               type: object
                               properties:
                                 category:
-                                  description: Omitted for the rows of no declared category.
+                                  description: The groupBy value. Omitted for all other rows.
                                   type: string
                                   maxLength: 64
                                 rows:
@@ -4052,7 +4052,7 @@ spec:
                                         minimum: 0
                                         description: Missing values.
                                       mean:
-                                        description: Mean of the values. Omitted, like deviation, if most are withheld.
+                                        description: Mean of the values. If nodes withheld more than half of the values (see withheldFromMean), mean and deviation are omitted.
                                         type: number
                                       deviation:
                                         description: Sample standard deviation.
@@ -4060,7 +4060,7 @@ spec:
                                       withheldFromMean:
                                         type: integer
                                         minimum: 0
-                                        description: Values that mean and deviation omit, as they would reveal single cells.
+                                        description: Number of values that nodes left out of mean and deviation, because these figures would have revealed single values.
                                       histogram:
                                         description: Values per bin or category.
                                         maxItems: 128
@@ -4083,7 +4083,7 @@ spec:
                                       suppressed:
                                         type: integer
                                         minimum: 0
-                                        description: Values that the histogram and quantiles omit, as their cells were small.
+                                        description: Number of values left out of the histogram and quantiles, because their bin or category had too few rows on a node.
                                       quantiles:
                                         description: Quantiles, estimated from the histogram.
                                         maxItems: 16
@@ -4095,7 +4095,7 @@ spec:
                                               type: number
                                               description: The requested quantile.
                                             value:
-                                              description: Interpolated within its bin. Omitted if it may be outside the bins or among the suppressed values.
+                                              description: Estimate of the quantile, interpolated within its bin. Omitted if the quantile may lie outside the bins or among the suppressed values.
                                               type: number
                                           required:
                                             - quantile
@@ -4168,7 +4168,7 @@ spec:
                         maxLength: 512
                         description: Human-readable details.
                       details:
-                        description: Facts of the message, for programs.
+                        description: The facts of the message, in machine-readable form.
                         type: object
                         properties:
                           cause:
@@ -4227,7 +4227,7 @@ spec:
                             maxLength: 8
                             description: Percentage of missing values.
                           coarseNodes:
-                            description: Nodes that sent a rounded mean and deviation, because the exact ones would reveal a cell.
+                            description: Nodes that sent a rounded mean and deviation, because exact ones would reveal a value.
                             type: integer
                             minimum: 1
                         required:
@@ -4237,7 +4237,7 @@ spec:
                           - missing
                       description: The first columns of the input.
                     label:
-                      description: The label values, if their scale is Standard.
+                      description: Statistics of the labels, if their scale is Standard.
                       type: object
                       properties:
                         mean:
@@ -4247,7 +4247,7 @@ spec:
                           type: number
                           description: Standard deviation of all values.
                         coarseNodes:
-                          description: Nodes that sent a rounded mean and deviation, because the exact ones would reveal a cell.
+                          description: Nodes that sent a rounded mean and deviation, because exact ones would reveal a value.
                           type: integer
                           minimum: 1
                       required:
@@ -4308,7 +4308,7 @@ spec:
                           message:
                             type: string
                             maxLength: 512
-                            description: A guess or warning from the reader.
+                            description: A guess that a node made while reading its data, or a warning.
                           count:
                             type: integer
                             minimum: 1
@@ -4316,7 +4316,7 @@ spec:
                           node:
                             type: string
                             maxLength: 253
-                            description: First such node, by name.
+                            description: The first node with this note, in order of name.
                         required:
                           - message
                           - count
@@ -4326,7 +4326,7 @@ spec:
                       type: integer
                       minimum: 1
                     dropping:
-                      description: The first 50 such nodes, by name.
+                      description: The first 50 of droppingNodes, by name.
                       maxItems: 50
                       type: array
                       items:
@@ -4339,7 +4339,7 @@ spec:
                           message:
                             type: string
                             maxLength: 512
-                            description: Dropped share, and counts by reason.
+                            description: The share of its data that the node dropped, and counts by reason.
                         required:
                           - node
                           - message
@@ -4366,18 +4366,18 @@ spec:
                       count:
                         type: integer
                         minimum: 1
-                        description: Number of such nodes.
+                        description: Number of nodes that use this accelerator for this reason.
                       nodes:
                         maxItems: 50
                         type: array
                         items:
                           type: string
                           maxLength: 253
-                        description: The first 50, by name.
+                        description: The first 50 of these nodes, by name.
                       message:
                         type: string
                         maxLength: 512
-                        description: "Report of the first node: step time and operators that its GPU lacks, or the error."
+                        description: "The first node's report: its step time and the operators that its GPU lacks, or an error."
                     required:
                       - device
                       - reason
@@ -4385,7 +4385,7 @@ spec:
                       - nodes
                       - message
                 zonesProgress:
-                  description: "ZONES column: zones whose edge controller accepts updates, out of those with work."
+                  description: "ZONES column: zones whose edge controller accepts updates, out of all that are not Empty."
                   type: string
                   maxLength: 32
                 tiers:
@@ -4461,11 +4461,11 @@ spec:
                         description: Number of its updates that were rejected in this campaign.
                       round:
                         type: integer
-                        description: Round of the last one.
+                        description: Round of its last rejected update.
                       reason:
                         type: string
                         maxLength: 64
-                        description: Why the last one was rejected, in CamelCase.
+                        description: Why its last update was rejected, in CamelCase.
                       message:
                         type: string
                         maxLength: 512
@@ -4481,7 +4481,7 @@ spec:
                     - node
                   description: The 50 nodes with the most updates that were rejected for a fault of the node.
                 refusedUpdates:
-                  description: Nodes that sent a different update after one was accepted, newest first, at most once per round.
+                  description: Cases in which a node sent a second, different update after its first was accepted, newest first. A node is listed at most once per round.
                   maxItems: 10
                   type: array
                   items:
@@ -4544,7 +4544,7 @@ spec:
                         maxLength: 32768
                         description: Human-readable details.
                       details:
-                        description: Facts of the message, for programs.
+                        description: The facts of the message, in machine-readable form.
                         type: object
                         properties:
                           cause:
@@ -4577,7 +4577,7 @@ spec:
                                 description: The first nodes, by name.
                               count:
                                 type: integer
-                                description: Number of such nodes.
+                                description: Number of disconnected nodes.
                               until:
                                 type: string
                                 format: date-time
