@@ -13,15 +13,15 @@ export const TREE_FIELDS = {
     .max(MAX_DEPTH)
     .default(4)
     .describe('Levels of a tree. Each further level doubles the size of the histograms.'),
-  learningRate: z.number().gt(0).max(1).default(0.2).describe("Factor for each tree's leaves."),
-  bins: z.int().min(2).max(256).default(64).describe('Most ranges that a column of numbers is divided into.'),
+  learningRate: z.number().gt(0).max(1).default(0.2).describe('Share of each new tree that is added.'),
+  bins: z.int().min(2).max(256).default(64).describe('Maximum number of ranges for a column of numbers.'),
   minLeafRows: z
     .int()
     .min(2)
     .max(1e9)
     .default(20)
     .describe(
-      'Fewest rows, over all nodes of a round, that a leaf or a threshold is computed from. A row with under a quarter of the mean weight counts in proportion.',
+      'Fewest rows, over all nodes of a round, that a leaf or a threshold is computed from. A row whose weight is below a quarter of the mean counts as a fraction of a row.',
     ),
   l2: withRule(z.number().gt(0).max(1e9), {
     cel: 'self >= 0.001',

@@ -1388,7 +1388,7 @@ spec:
                             description: "Imported: the form is the user's own file. Passed or Failed: nodes evaluated it. Unevaluated: none did."
                           offered:
                             type: boolean
-                            description: Whether the .tflite file of this version has its own weights.
+                            description: False if devices get an earlier .tflite file, or none.
                           fallbackVersion:
                             description: The version whose form is offered instead.
                             type: integer
@@ -1411,7 +1411,7 @@ spec:
                             type: integer
                             minimum: 0
                           samples:
-                            description: Their held-out samples, of which each uses at most 1,024.
+                            description: Held-out samples that were used, at most 1,024 per node.
                             type: integer
                             minimum: 0
                           note:

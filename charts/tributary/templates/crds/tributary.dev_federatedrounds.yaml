@@ -762,20 +762,20 @@ spec:
                           maximum: 8
                         learningRate:
                           default: 0.2
-                          description: "Factor for each tree's leaves. Default: 0.2."
+                          description: "Share of each new tree that is added. Default: 0.2."
                           type: number
                           minimum: 0
                           exclusiveMinimum: true
                           maximum: 1
                         bins:
                           default: 64
-                          description: "Most ranges that a column of numbers is divided into. Default: 64."
+                          description: "Maximum number of ranges for a column of numbers. Default: 64."
                           type: integer
                           minimum: 2
                           maximum: 256
                         minLeafRows:
                           default: 20
-                          description: "Fewest rows, over all nodes of a round, that a leaf or a threshold is computed from. A row with under a quarter of the mean weight counts in proportion. Default: 20."
+                          description: "Fewest rows, over all nodes of a round, that a leaf or a threshold is computed from. A row whose weight is below a quarter of the mean counts as a fraction of a row. Default: 20."
                           type: integer
                           minimum: 2
                           maximum: 1000000000

@@ -9,14 +9,14 @@ export const QuantizationVerdict = z.object({
     .describe(
       "Imported: the form is the user's own file. Passed or Failed: nodes evaluated it. Unevaluated: none did.",
     ),
-  offered: z.boolean().describe('Whether the .tflite file of this version has its own weights.'),
+  offered: z.boolean().describe('False if devices get an earlier .tflite file, or none.'),
   fallbackVersion: z.int().min(1).optional().describe('The version whose form is offered instead.'),
   metric: z.string().max(64).optional().describe('The metric that was compared.'),
   float32: z.number().optional().describe('Its value for the float32 model.'),
   quantized: z.number().optional().describe('Its value for the quantized form, on the same samples.'),
   limit: z.number().optional().describe('The worst value that passes.'),
   nodes: z.int().min(0).optional().describe('Nodes that evaluated the form.'),
-  samples: z.int().min(0).optional().describe('Their held-out samples, of which each uses at most 1,024.'),
+  samples: z.int().min(0).optional().describe('Held-out samples that were used, at most 1,024 per node.'),
   note: z
     .string()
     .max(MAX_NOTE_LENGTH)
