@@ -120,8 +120,8 @@ class AgentSession implements Listener<AgentReport>, AgentStream {
   }
 
   /**
-   * Records that the node has received the rollouts' candidates, once it answers a ping. If the node then goes silent,
-   * this tells whether a candidate may have crashed it or never reached it: a dead connection looks open for a while.
+   * Records that the node has received the candidates once it answers a ping, because a dead connection looks open for
+   * a while. If the node later goes silent, the record shows whether a candidate may have crashed it.
    */
   #confirmReceipt(candidates: readonly Desired[]): void {
     const message = this.#lastSent

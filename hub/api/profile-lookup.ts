@@ -11,16 +11,16 @@ import type { HubOptions } from '../options.ts'
 
 export type ProfileLookupContext = Pick<HubOptions, 'tokenKeys' | 'listProfiles' | 'clock' | 'logger'>
 
-/** Each lookup costs requests to the API server, and a collector that is turned away asks again. */
+/** Limits the lookups, because each one queries the API server. A collector that is turned away asks again later. */
 const LIMITS: Limits = { running: 2, waiting: 100, waitMs: 10_000 }
 
 /** How long the list of a namespace's profiles is cached. */
 const LIST_MS = 60_000
 
-/** Rejects if the API server does not answer. `sinceMs` is a time at which the profile existed. */
+/** Whether a profile that existed at `sinceMs` has been deleted. Rejects if the API server does not answer. */
 export type DeletionCheck = (profile: ProfileKey, sinceMs: number) => Promise<boolean>
 
-/** Detects deleted profiles of connected collectors. The next review of their tokens may be half an hour away. */
+/** Detects that a connected collector's profile was deleted. Its next token review may be half an hour away. */
 export function createDeletionCheck({
   listProfiles,
   clock,
@@ -47,7 +47,7 @@ export function createProfileLookup(context: ProfileLookupContext): CollectionSe
   return unary({ identities, logger }, async ({ profile }, { namespace, podName, nodeName }) => {
     if (!listProfiles) throw new RequestError('unavailable', 'NoApiServer', 'this hub cannot read profiles')
     const isGone = !(await limiter.run(async () => listProfiles(namespace))).includes(profile)
-    // The pod is already deleted in the cluster, so only this warning shows that it still runs.
+    // The cluster no longer lists the collector's pod, so only this warning shows that the collector still runs.
     if (isGone)
       logger.warn({ namespace, pod: podName, node: nodeName }, 'a collector has outlived its DeviceProfile')
     return { isGone }

@@ -77,7 +77,8 @@ function areNeededByZone({ plan }: Campaign, round: Round, disconnected: readonl
 function isDisconnected(campaign: Campaign, round: Round, node: string): boolean {
   if (getContactMs(campaign, round, node) === Infinity) return false
   if (campaign.plan.offlineSeconds !== undefined || campaign.startedMs > round.attempt.openedMs) return true
-  // Without offlineSeconds, the plan does not mark starting pods. To exclude them, require an earlier connection.
+  // A pod that is still starting is not disconnected. Without `offlineSeconds`, the plan does not mark such pods, so
+  // require that the pod has been connected before.
   const { lastSeenMs, expectedMs } = campaign.presence.get(node)
   return lastSeenMs > 0 && lastSeenMs >= expectedMs
 }

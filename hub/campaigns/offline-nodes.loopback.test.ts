@@ -82,7 +82,7 @@ async function deliver(...nodes: string[]): Promise<TestParticipant[]> {
   return pods
 }
 
-/** Node c gets its assignment and leaves at this time. Returns the update that it has not sent. */
+/** Node c gets its assignment, and disconnects when the clock shows `seconds`. Returns its unsent update. */
 async function trainAndLeave(seconds = 0): Promise<TestUpdate> {
   const pod = scenario.participant('c')
   const update = await train(pod, 'c')
@@ -367,7 +367,7 @@ describe('a zone', () => {
   const sent = (node: string) => ({ node, samples: 1, values: [1, 1, 1, 1] })
   const tiers = [{ ...tierNode('east', ['b', 'c']), deadlineSeconds: 480 }]
 
-  /** Node a is in no zone. The controller has the update of b. */
+  /** Starts a round in which the zone of b and c has received only b's update. Node a is in no zone. */
   async function startZone(
     milliseconds: Record<string, number> | undefined,
     changes: Partial<CampaignPlan> = {},

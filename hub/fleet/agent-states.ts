@@ -210,7 +210,7 @@ export class AgentStates {
     })
   }
 
-  /** Lists the connected agents that are still loading the model and have not reported, so that none looks missing. */
+  /** Lists the connected agents that have not reported yet, so that the status does not show them as missing. */
   listUnreported(): AgentState[] {
     const nodes = [...this.#connected].filter((node) => !this.#records.has(node))
     return nodes.map((node) => AgentState.fromPartial({ node, connected: true }))

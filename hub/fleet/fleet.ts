@@ -58,7 +58,7 @@ export class Fleet {
     const removed = before.filter((node) => !current.has(node))
     for (const node of added) {
       this.#modelsByNode.set(node, new Set(this.#modelsByNode.get(node)).add(model))
-      // Mark the node as connected now. Its stream does that too, but in a large fleet only after a delay.
+      // The node's stream also marks it as connected for the new model, but in a large fleet only after a delay.
       if (this.#connected.has(node)) model.agents.setConnected(node, true, this.#context.clock.now())
     }
     for (const node of removed) {
@@ -120,7 +120,7 @@ export class Fleet {
     }
   }
 
-  /** Records which candidates have reached the node, and clears that record for its other models. */
+  /** Sets the node's `receivedVersion` for each of its models: the version in `candidates`, or else undefined. */
   setReceived(node: string, candidates: readonly Desired[]): void {
     for (const model of this.#getModels(node)) {
       const found = candidates.find(({ namespace, name }) => isNamed(model, namespace, name))

@@ -114,8 +114,8 @@ export class Decider {
     const earlier = restorePrevious(outdated, stable, previous)
     const { rollout } = this.#model.plan
     const wanted = rollout && this.#getRules(rollout).spec
-    // Versions above `stable` may roll out again only if a pin or a pause has blocked rollouts since the backup.
-    // Otherwise a newer version may have started and failed meanwhile, which rules them out.
+    // Formerly stable versions above `stable` may roll out again only if no other rollout has started since the backup.
+    // That is certain only while a pin or a pause blocks rollouts.
     const mayReturn = outdated && (wanted?.pin !== undefined || wanted?.paused)
     const displaced = mayReturn ? listDisplaced(outdated, stable) : undefined
     const progress = { stable, refused: refusals, previous: earlier, displaced, handled, attempt }

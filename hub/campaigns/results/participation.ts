@@ -15,7 +15,7 @@ export interface RoundParticipation {
   readonly round: number
   readonly asked: readonly string[]
   readonly counted: readonly string[]
-  /** An offline node misses the round even if it was not asked, so that the status also lists nodes that stay away. */
+  /** Offline nodes count as missing the round even if they were not asked, so that the status keeps listing them. */
   readonly isOffline?: (node: string) => boolean
   /** Only with FedBuff. */
   readonly bufferSize?: number | undefined

@@ -56,7 +56,8 @@ export function findMeasuredWeights(
 ): number[] | undefined {
   const { evaluation, holdoutFraction } = plan.training.local
   if (!readEvaluationSettings(evaluation)?.storesClassWeights) return undefined
-  // A refit measures no weights: it holds out only 1 % of the samples, which may all come from one incident.
+  // A refit (a rerun on 99 % of the samples) measures no weights, because its few held-out samples may all come from
+  // one incident.
   return holdoutFraction > REFIT_HOLDOUT ? (decodeDetails(summary)?.classWeights ?? []) : []
 }
 

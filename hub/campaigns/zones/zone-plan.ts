@@ -39,7 +39,7 @@ export function buildZonePlan(
       tiers: [],
       permit: undefined,
       evaluators: undefined,
-      // A zone knows only its own quorum. It must wait for its offline nodes while the round may need them.
+      // Let a zone give up on offline nodes only once the whole round can close. The zone knows only its own quorum.
       offlineSeconds: round && hasEnough(round) ? plan.offlineSeconds : undefined,
     },
     start: campaign.start && toCampaignStart(campaign.start),

@@ -1,5 +1,5 @@
-// Reports that the ConfigMap behind spec.source has another file than the one that the hub read. The hub never imports
-// that file by itself, because it would replace a trained model. The checks write nothing to the volume.
+// Reports that the file in the ConfigMap of spec.source has changed since the hub read it. The hub never imports the
+// new file by itself, because that would replace a trained model. The checks write nothing to the hub's volume.
 import type { Logger } from 'pino'
 import { parseConfigMapUri } from '#crds/edge-model/edge-model.ts'
 import type { ChangedFile } from '#federation/wire/generated/tributary.ts'

@@ -5,8 +5,8 @@
 //   left at another or an unknown point               another node takes the place
 //   held                                              another node takes the place
 //
-// A version may take nodes down slowly, and a node that has downloaded it switches even while it is offline. A step
-// therefore replaces no more of these nodes than it has places.
+// A step replaces at most as many offline nodes as it has places. The version may be taking nodes down slowly, and a
+// replaced node that has downloaded the version still switches to it while offline.
 import type { Candidate, Risk } from './progress.ts'
 import { getInstalledVersion, hasFailed, type FleetNode } from './step-nodes.ts'
 import type { PlannerInput } from './types.ts'
@@ -20,17 +20,17 @@ const RISKS = ['High', 'Low'] as const
 type Context = Pick<PlannerInput, 'spec' | 'isWindowAhead'>
 
 export interface Canaries {
-  /** The given nodes. Those in `forgotten` no longer count as notified. */
+  /** All nodes that `assessCanaries` was given, with `wasNotified` cleared for those in `forgotten`. */
   readonly nodes: readonly FleetNode[]
   readonly forgotten: ReadonlySet<string>
   readonly risks: NonNullable<Candidate['risks']>
   /** Offline nodes that the version may have taken down. */
   readonly lost: readonly FleetNode[]
-  /** True if most canaries are offline. `lost` then also has those that did not leave soon after their switch. */
+  /** True if most canaries are offline. `lost` then also includes the offline canaries whose risk is not High. */
   readonly isDwindling: boolean
   /** Offline nodes that left before they switched, and that the version is not suspected of taking down. */
   readonly unswitched: readonly FleetNode[]
-  /** Nodes that may have the version, but whose places other nodes can take. */
+  /** Held or offline nodes that may have the version, and whose places in the step can go to other nodes. */
   readonly replaceable: ReadonlySet<FleetNode>
 }
 
@@ -77,14 +77,14 @@ export function forgetNotified(nodes: readonly FleetNode[], names?: ReadonlySet<
   return nodes.map((node) => (names?.has(node.name) ? { ...node, wasNotified: false } : node))
 }
 
-/** Rates how likely the version is to blame if the node disconnects. Undefined if the node may never have got it. */
+/** Rates how likely the version is to blame for a disconnect. Undefined if it may never have reached the node. */
 function assessRisk(
   context: Context,
   candidate: Candidate,
   node: FleetNode,
   before: Risk | undefined,
 ): Risk | undefined {
-  // Keep the stored risk: a report from before the hub's start may be days older than the node's last contact.
+  // Keep the stored risk if the node has not connected since the hub started: its report may be days out of date.
   if (node.isUnseen) return before
   if (node.version === candidate.version) {
     const soakMs = context.spec.steps[candidate.step]?.minReadyMs ?? 0
@@ -97,7 +97,7 @@ function assessRisk(
   return assessWait(context, candidate, node) ?? (before || hasReceived ? 'High' : undefined)
 }
 
-/** Returns the risk of a node that reports why it has not switched. */
+/** Returns the risk of a node that reports a problem with the version or has prepared it. Otherwise undefined. */
 function assessWait(
   { spec, isWindowAhead = false }: Context,
   { version, step }: Candidate,
@@ -112,7 +112,8 @@ function assessWait(
 
 function isForgotten({ spec }: Context, version: number, node: FleetNode, risk: Risk | undefined): boolean {
   if (getInstalledVersion(node) === version || hasFailed(node, version)) return false
-  // During a pause, keep a node that has received the version: it may have just crashed and still look connected.
+  // During a pause, forget a connected node only if it has not received the version. A node that has received it may
+  // have just crashed and still look connected.
   if (node.isConnected) return node.isHeld || (spec.paused && node.receivedVersion !== version)
   // Forget an offline node only if this process sent it the version. An earlier process may have crashed before it
   // could record that the version had arrived.

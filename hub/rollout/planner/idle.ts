@@ -57,7 +57,7 @@ function isRollingBack(
   stranded: readonly FleetNode[],
   { stable, sinceMs }: { stable: number; sinceMs: number },
 ): boolean {
-  // Wait for offline nodes only shortly after the rollback began, or each hub restart would reopen it.
+  // Wait for offline nodes only early in the rollback. Otherwise each hub restart would make it look unfinished again.
   const isRecent = nowMs - sinceMs < RECONNECT_GRACE_MS
   if (stranded.some((node) => !node.isHeld && (node.isConnected || (node.isExpected && isRecent))))
     return true

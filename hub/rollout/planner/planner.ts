@@ -164,8 +164,9 @@ function observeStep(input: PlannerInput, entered: Candidate, nodes: readonly Fl
     return { spec, candidate, canaries, places, held, members, connected, gates }
   }
   const evidence = gather()
-  // Replace absent canaries if the step is incomplete, or if one left before it switched. Do not replace any while lost
-  // canaries block the step, because the version may have taken them down.
+  // Give the places of offline or held canaries to other nodes if the step is still waiting, or if a canary went
+  // offline before it switched. Replace none while the step is blocked because the version may have taken canaries
+  // down.
   const isWorthReplacing =
     canaries.replaceable.size > 0 &&
     !isBlockedByLosses(evidence) &&

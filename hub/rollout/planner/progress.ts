@@ -33,7 +33,7 @@ export type Risk = z.infer<typeof Risk>
 const StepClock = z.object({
   waitingMs: z.number(),
   soakingMs: z.number(),
-  /** The total that has been growing since `sinceMs`. Absent while the clock is stopped. */
+  /** Which of the two totals has been growing since `sinceMs`. Absent while the clock is stopped. */
   running: z.enum(['waitingMs', 'soakingMs']).optional(),
   sinceMs: z.number(),
 })
@@ -48,7 +48,7 @@ const Candidate = z.object({
   isRetry: z.boolean().optional(),
   /** Nodes that have been offline since the step began. They do not block this step. */
   excused: z.array(z.string()).optional(),
-  /** The nodes that are known to have received the version, by risk. Absent in files from release 0.5.0. */
+  /** The nodes that are known to have received the version, grouped by `Risk`. Absent in files from release 0.5.0. */
   risks: z.record(Risk, z.array(z.string())).optional(),
   /** The time that the step has spent waiting and soaking. Absent in files from release 0.5.0. */
   clock: StepClock.optional(),
@@ -121,7 +121,7 @@ export function listDisplaced(progress: Progress, stable: number): number[] | un
   return above.length > 0 ? above.slice(-MAX_PREVIOUS) : undefined
 }
 
-/** Clears `displaced` once a rollout starts, so that none of those versions starts if the candidate fails. */
+/** Once a rollout starts, drops all other versions from `displaced`, so that none starts if the candidate fails. */
 export function dropDisplaced(progress: Progress): Progress {
   const { candidate, displaced } = progress
   if (!candidate || !displaced) return progress

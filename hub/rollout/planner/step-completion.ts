@@ -104,8 +104,8 @@ function explainAbsence({ members, connected, held }: StepEvidence, lacking: rea
 }
 
 /**
- * The soak begins when the last of the step's original nodes switched, even if that node has left. If it is later, the
- * median switch time of the connected nodes applies. Waiting for every replacement could take forever.
+ * Returns the later of two times: the last switch among the step's original nodes, even if that node is now offline,
+ * and the median switch time of the connected nodes. Waiting for every replacement node could take forever.
  */
 function getSoakStartMs(evidence: StepEvidence): number {
   const { spec, candidate, canaries, members, places } = evidence

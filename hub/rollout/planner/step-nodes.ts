@@ -77,9 +77,9 @@ export function resolveCount(portion: CountOrPercent, all: number, round: (count
 }
 
 /**
- * Selects nodes for the last entry of `steps`, in the order of `nodes`. Nodes that received the version stay selected,
- * so a crashing version cannot spread, but the `replaced` ones fill no place. Prefers nodes that can yield results:
- * connected and not on hold.
+ * Selects nodes for the last entry of `steps`, in the order of `nodes`. Prefers nodes that can yield results: connected
+ * and not on hold. Nodes that received the version stay selected, so that a crashing version cannot spread. Those in
+ * `replaced` stay selected too, but do not count toward the step's size.
  */
 export function selectStepNodes(
   nodes: readonly FleetNode[],
@@ -97,7 +97,7 @@ export function selectStepNodes(
   return nodes.filter((node) => chosen.has(node))
 }
 
-/** Returns the `seated` nodes, plus as many of `nodes`, in order, as each step needs to reach its size. */
+/** Starts with the nodes in `seated`, and adds from `nodes`, in order, until each step has reached its size. */
 export function fillPlaces(
   nodes: readonly FleetNode[],
   steps: readonly Step[],

@@ -2,7 +2,7 @@
 import type { RolloutState } from '#federation/wire/generated/tributary.ts'
 import { isWindowOpen, type Findings, type SimulatedNode, type Transition, type World } from './world.ts'
 
-/** The hub has stopped expecting a node back after this long. */
+/** After this long, the hub no longer waits for a disconnected node to return. */
 const SETTLED_MS = 240_000
 const ORDERED_REASONS = ['Paused', 'WaitingForWindow', 'AwaitingConfirmation', 'AwaitingPin']
 

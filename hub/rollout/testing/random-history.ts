@@ -141,7 +141,7 @@ export class RandomHistory implements World {
     this.#hub.apply(this.spec, { held })
   }
 
-  /** The user accepts the loss of the nodes that are down. */
+  /** Stops blaming versions for the nodes that they took down, because the user has accepted those losses. */
   #acceptLosses(): void {
     for (const node of this.nodes) node.killedBy = undefined
   }
@@ -210,7 +210,7 @@ export class RandomHistory implements World {
   #restartHub(downSeconds: number): void {
     this.#hub.nowMs += downSeconds * 1000
     this.#hub.restart()
-    // The hub may not have stored that the version reached these nodes, so it may replace them. Do not count them.
+    // Stop blaming the version for these nodes: the hub may not have stored that it reached them, and may replace them.
     for (const node of this.nodes) if (node.isConnected) node.killedBy = undefined
     this.uptime.currentMs = 0
     this.calmMs = 0

@@ -45,7 +45,7 @@ export class StepOracle {
     }
   }
 
-  /** Call when the hub wants a version on a node that the node neither serves nor was sent before. */
+  /** Checks that the node may get this version. Call it when the hub assigns another version to a connected node. */
   checkSending(node: SimulatedNode, version: number): void {
     const { nodes, qualities } = this.#world
     const tried = this.#tried.get(version) ?? new Set()

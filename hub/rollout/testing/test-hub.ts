@@ -24,7 +24,7 @@ const PLAN = validateModelPlan(
   }),
 )
 
-/** After a restart, shows only what agents.json would have: each agent's last report that changed something. */
+/** Simulates a hub restart, which keeps only what agents.json stores: the last report that changed an agent's state. */
 class RestartableAgents extends AgentStates {
   readonly #saved = new Map<string, AgentView['record']>()
   #unseen = new Set<string>()

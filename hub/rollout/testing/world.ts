@@ -53,7 +53,7 @@ export interface World {
   readonly nowMs: number
   /** How long the hub has run, in total and since its last start. */
   readonly uptime: { readonly totalMs: number; readonly currentMs: number }
-  /** How long the same nodes have been connected. */
+  /** The time since a node last connected or disconnected, or the hub restarted. */
   readonly calmMs: number
 }
 
