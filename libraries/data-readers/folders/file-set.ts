@@ -285,7 +285,7 @@ export class FileSet implements SampleSet {
     return splitFiles(this.#withSplitGroups(files), { ...split, kind }, await this.#store.loadTrained())
   }
 
-  /** Returns each file's person if a site names one: the file's group. Without groups, all count as one person. */
+  /** If `person` is set, each group of files counts as one person. Without groups, all files belong to one person. */
   #getPeople(groups: Float64Array | undefined, count: number): Float64Array | undefined {
     return this.#configuration.person && (groups ?? new Float64Array(count))
   }

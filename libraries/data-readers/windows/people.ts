@@ -8,9 +8,9 @@ import { hashGroupIds } from './group-spelling.ts'
 type Settings = Pick<RowKeySettings, 'groupBy' | 'person'>
 
 export interface GroupIds {
-  /** An id for each group number. With them, the samples get `groups`. */
+  /** Maps each group number to the group's id. If set, the samples get a `groups` field. */
   readonly groupIds?: Float64Array | undefined
-  /** A person's id for each group number. With them, the samples get `people`. */
+  /** Maps each group number to its person's id. If set, the samples get a `people` field. */
   readonly personIds?: Float64Array | undefined
 }
 
@@ -31,7 +31,7 @@ export function identifyPeople({ settings }: RawTable): Float64Array | undefined
   return hashGroupIds(groupNumbers.listGroupCells(groupBy).map(toPerson))
 }
 
-/** Undoes the grouping by person if samples are single rows, so that `person` changes neither order nor split. */
+/** Undoes `withPersonGroups` if samples are single rows, so that `person` changes neither their order nor the split. */
 export function getOrderingGroups(
   groups: Uint32Array | undefined,
   {

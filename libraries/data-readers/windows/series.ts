@@ -84,7 +84,7 @@ function identifyGroups(
 ): Series['groupIds'] {
   const needsIds = settings.protectedUnit?.groupBy ?? settings.splitsGroups ?? !hasWindows
   if (!settings.groupBy || !needsIds) return undefined
-  // Leave the appended person's columns out of the id, so that the split keeps a group with several people together.
+  // Omit the columns that `withPersonGroups` appended, so that the split keeps a group of several people together.
   const own = settings.person && new Set(settings.groupBy).size
   return hashGroupIds(groupNumbers.listGroupCells(groupBy).map((cells) => cells.slice(0, own)))
 }

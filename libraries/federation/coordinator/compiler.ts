@@ -196,7 +196,7 @@ export interface PublishParts extends Pick<CompileSettings, 'type'> {
   readonly parameters: string
   /** For a model with an anomaly score. If absent, the version has no threshold, even if `model` has one. */
   readonly anomalyThreshold?: number | undefined
-  /** The class weights measured on held-out samples. If absent, the version has none, even if `model` has some. */
+  /** The class weights measured on held-out samples. If absent, the new version drops any weights that `model` has. */
   readonly classWeights?: readonly number[] | undefined
   /** Both apply only to a quantized source. */
   readonly form?: FormSettings | undefined

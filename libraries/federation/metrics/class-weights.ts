@@ -26,7 +26,7 @@ export function measureClassWeights({ target, scores = [] }: Pooled, meanWeight:
   })
 }
 
-/** Returns by how much all log-odds must fall, so that the probabilities add up to `cases`. */
+/** Returns the amount to subtract from every sample's log-odds, so that the probabilities add up to `cases`. */
 function findShift(ranking: ClassScores, cases: number): number {
   let shift = 0
   for (let step = MAX_SHIFT / 2, left = HALVINGS; left > 0; step /= 2, left--) {

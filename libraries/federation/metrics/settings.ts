@@ -29,7 +29,7 @@ export const EvaluationSettings = z.object({
   minimumSamples: z.int().min(0),
   /** Absent: nodes send no anomaly scores. */
   anomalyQuantile: z.number().gt(0).max(1).optional(),
-  /** Whether the hub measures the effect of the class weights for its versions. That needs the statistics of auc. */
+  /** Whether the hub measures the class weights' effect and stores it in each version. Requires the metric `auc`. */
   storesClassWeights: z.boolean().optional(),
 })
 export type EvaluationSettings = z.infer<typeof EvaluationSettings>

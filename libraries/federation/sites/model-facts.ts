@@ -4,14 +4,14 @@ import * as z from 'zod'
 const name = z.string().min(1).max(256)
 
 export const ModelFacts = z.object({
-  /** The kinds of its inputs, such as columns or images. It is empty if the EdgeModel declares no inputs. */
+  /** The kinds of the model's inputs, such as columns or images. Empty if the EdgeModel declares no inputs. */
   takes: z.array(name).max(16),
   columns: z.array(name).max(4096),
   window: z
     .object({ rows: z.int().min(1).max(10_000), maximumGapSeconds: z.number().gt(0).optional() })
     .optional(),
   classes: z.array(name).max(65_536),
-  /** Set if the output has neither one number nor a score for each class. */
+  /** The kind of output. Absent for a model that outputs a single number or a score for each class. */
   output: z.enum(['Anomaly', 'Forecast']).optional(),
   /** The scales and means that a survey must fill in before the model may drive actuators. See `listLearned`. */
   learned: z.array(z.string()),

@@ -102,7 +102,7 @@ function countColumn(column: RequestedColumn, all: Values, floors: Floors): Colu
   }
 }
 
-/** Whether the mean and deviation would reveal a value. Also tests each person's mean, as one may have many rows. */
+/** Whether the mean and deviation would reveal a value, or the mean of one person's values. */
 function reveals({ values, people }: Values, floors: Floors, known?: Iterable<number>): boolean {
   if (isRevealing(values, floors.rows, known)) return true
   return people !== undefined && isRevealing(averageByPerson(values, people), floors.people)

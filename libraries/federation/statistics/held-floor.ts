@@ -1,5 +1,5 @@
-// Raises a minimum count of samples (a floor) until it covers as many distinct readings and people. A held value, which
-// is a reading that is carried forward, appears in many samples, and so can one person.
+// Raises a minimum count of samples (a floor) until the samples include `floor` distinct readings and people. Many
+// samples can share one person, or one held value (a reading that is carried forward).
 import { sum } from '#util/sum.ts'
 import type { MinCount, People } from './people.ts'
 
@@ -10,7 +10,7 @@ export interface HeldSamples {
   readonly people?: People | undefined
 }
 
-/** Returns how many samples always include `floor` distinct readings and people. Above `count` if no number does. */
+/** Returns the smallest n for which any n samples have `floor` distinct readings and people. May exceed `count`. */
 export function raiseFloor(floor: number, { count, readingRows, people }: HeldSamples): number {
   if (floor <= 1) return floor
   const width = (readingRows?.length ?? 0) / count
@@ -29,7 +29,7 @@ export function toMinCount(floor: number, { count, readingRows, people }: HeldSa
   return { count: raiseFloor(floor, { count, readingRows }), people: people && { ids: people, count: floor } }
 }
 
-/** Returns how many entries of `owners` always include `floor` distinct values. Sorts `owners` in place. */
+/** Returns the smallest n for which any n entries of `owners` have `floor` distinct values. Sorts `owners` in place. */
 function countEnough(floor: number, owners: Uint32Array | Float64Array): number {
   owners.sort()
   const repeats = new Uint32Array(owners.length)

@@ -33,7 +33,7 @@ export class Tally {
     return samples >= this.#samples && (people?.size ?? 0) >= (this.#people?.count ?? 0)
   }
 
-  /** Whether some key has samples, but too few. */
+  /** Whether some key that occurs has too few samples or too few people. */
   get hasSmall(): boolean {
     return [...this.#found.keys()].some((key) => !this.isEnough(key))
   }

@@ -47,7 +47,7 @@ export const DataDescription = z.object({
   classes: z.array(z.string()).optional(),
   /** By how much class weights have raised the odds of each class, if the campaign stores that. */
   classWeights: z.array(z.number().positive()).optional().catch(undefined),
-  /** The weights that the training used. They tell a later campaign whether `classWeights` apply to it too. */
+  /** The class weights used in training. A later campaign that uses similar ones can reuse `classWeights`. */
   trainingWeights: z.array(z.number().positive()).optional().catch(undefined),
   /** Set if one of `classWeights` is a guess. */
   roughWeights: z.boolean().optional(),

@@ -219,7 +219,7 @@ function describeThresholds(model: Uint8Array, planned: PlannedData): DataDescri
   return describeClassThreshold(model, planned)
 }
 
-/** Keeps the class weights that an imported file has. They apply by position, so only their number must match. */
+/** Keeps an imported file's class weights if it has one for each class. They apply by position, not by class name. */
 function keepClassWeights(model: Uint8Array, { classes }: PlannedData): DataDescription {
   const { classWeights, trainingWeights, roughWeights } = tryCall(() => descriptionIn(model)) ?? {}
   return classWeights && classWeights.length === (classes ?? classWeights).length

@@ -18,9 +18,9 @@ export interface WeightedTraining {
 type StoredWeights = Pick<DataDescription, 'classWeights' | 'trainingWeights' | 'roughWeights'>
 
 /**
- * Returns the weights to store. An unmeasured class, as in a refit, gets its training weight times the ratio of
- * measured to training weight in `base`, or times 1 if that is unknown. If the campaign continues `base`, the ratio
- * moves toward 1, so its square root is used.
+ * Returns the weights to store. A class that was not measured gets its training weight times a ratio: the class's
+ * measured weight in `base` divided by its training weight there, or 1 if unknown. Training `base` further moves that
+ * ratio toward 1, so a campaign that `continues` uses its square root.
  */
 export function describeClassWeights(
   base: DataDescription | undefined,
@@ -44,7 +44,10 @@ export function describeClassWeights(
   }
 }
 
-/** Returns each class's ratio of measured to training weight. Undefined if `base` has guessed or other weights. */
+/**
+ * Returns measured / training weight for each class of `base`. Undefined if its training weights differ much from
+ * `nominal`, or if its `classWeights` include a guess.
+ */
 function findEffects(base: StoredWeights = {}, nominal: readonly number[]): number[] | undefined {
   const { classWeights = [], trainingWeights = [], roughWeights } = base
   const isAlike = nominal.every(
@@ -55,7 +58,7 @@ function findEffects(base: StoredWeights = {}, nominal: readonly number[]): numb
     : undefined
 }
 
-/** Sets or removes the weights that a new version has inherited from its base. Without a change, it returns `model`. */
+/** Replaces or removes the class weights that a new version has inherited. Returns `model` if neither is needed. */
 export function withClassWeights(model: Uint8Array, training: WeightedTraining): Uint8Array {
   const base = descriptionIn(model)
   const weights = describeClassWeights(base, training)

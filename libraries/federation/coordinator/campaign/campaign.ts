@@ -275,7 +275,7 @@ export class Campaign {
     return this.#podByNode.get(node)?.pod
   }
 
-  /** Only a plan with `offlineSeconds` says which pods are starting. */
+  /** Whether the node's pod is still starting. Always false unless the plan has `offlineSeconds`. */
   isStarting(node: string): boolean {
     return this.#podByNode.get(node)?.isStarting === true
   }
@@ -291,7 +291,7 @@ export class Campaign {
     return Math.max(deadlineMs, this.startedMs + RECONNECT_GRACE_MS)
   }
 
-  /** Adopts the plan. A pod that is new, starting or in another zone could not connect yet, so its timeout restarts. */
+  /** Adopts the plan. Restarts the offline timeout of pods that are new, starting or moved to another zone. */
   #switchPlan(plan: CheckedCampaignPlan, nowMs: number): void {
     const pods = indexPodsByNode(plan)
     for (const node of pods.keys()) {

@@ -17,7 +17,7 @@ export interface RoundFacts {
   readonly enoughUpdates?: number | undefined
   /** A round that could close without these participants waits for them only until `untilMs`. */
   readonly probes?: { readonly nodes: ReadonlySet<string>; readonly untilMs: number } | undefined
-  /** When each disconnected participant counts as offline. A round with its quorum stops waiting for it then. */
+  /** Maps each disconnected participant to the time at which a round that has its quorum stops waiting for it. */
   readonly offlineMs?: ReadonlyMap<string, number>
   readonly deadlineMs: number
   /** The plan currently has no round. The deadline is suspended and accepted updates are kept. */

@@ -26,7 +26,7 @@ function listUnexplained(round: Round): string[] {
   return lost.filter((node) => !round.getFailure(node))
 }
 
-/** Caps each ungrouped node's `offlineMs` at the time when too few of them remain online to form a group. */
+/** Caps the `offlineMs` of all ungrouped nodes at the time from which fewer than `minMembers` of them are online. */
 function endWithLastGroup(
   offlineMs: Map<string, number>,
   ungrouped: readonly string[],

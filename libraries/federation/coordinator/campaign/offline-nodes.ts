@@ -5,7 +5,7 @@ import { isParticipant } from './authorization.ts'
 import type { Campaign } from './campaign.ts'
 import type { Round } from './round.ts'
 
-/** When the node counts as offline, unless it returns. Infinity if it is in contact or the plan sets no time. */
+/** The time from which a disconnected node counts as offline. Infinity for other nodes, or without `offlineSeconds`. */
 export function getOfflineMs(campaign: Campaign, round: Round, node: string): number {
   const { offlineSeconds } = campaign.plan
   if (offlineSeconds === undefined) return Infinity
@@ -13,7 +13,7 @@ export function getOfflineMs(campaign: Campaign, round: Round, node: string): nu
   return Math.max(getContactMs(campaign, round, node), campaign.startedMs) + offlineSeconds * 1000
 }
 
-/** The node's last contact on any route; 0 if it had none with this process. Infinity while it counts as present. */
+/** The time of the node's last contact, directly or through its zone, or 0. Infinity while it counts as connected. */
 export function getContactMs(campaign: Campaign, round: Round, node: string): number {
   const { stream, contactMs, expectedMs } = campaign.presence.get(node)
   if (stream !== undefined || campaign.isStarting(node)) return Infinity
@@ -30,7 +30,7 @@ function getZoneContactMs({ presence }: Campaign, round: Round, node: string): n
   const zone = presence.getZone(node)?.name
   if (zone === undefined || controllers.isOutdated(zone)) return 0
   if (!controllers.isConnected(zone)) return controllers.getContactMs(zone)
-  // If the controller has the node's update, the round waits for the controller, whatever became of the node.
+  // A node counts as connected once the zone's controller has its update, because only the controller must deliver it.
   const state = presence.getReportedState(node)
   if (round.isCollecting() && state?.round === round.number && state.updateAccepted) return Infinity
   return controllers.getReport(zone)?.contactsMs?.get(node) ?? Infinity

@@ -35,7 +35,7 @@ export function getRoundFacts(campaign: Campaign, round: Round): RoundFacts {
   return withGroups(facts, campaign, round)
 }
 
-/** Until when the round waits for each node whose evaluation or score is missing. */
+/** Lists each node whose evaluation or score is missing, with the time until which the round waits for it. */
 export function getEvaluationWaits(campaign: Campaign, round: Round): [node: string, untilMs: number][] {
   const { presence, startedMs } = campaign
   const getUntilMs = (node: string): number => {

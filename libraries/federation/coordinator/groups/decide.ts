@@ -16,7 +16,7 @@ export interface MemberFacts {
   readonly hasFailed: boolean
   readonly isConnected: boolean
   readonly lastSeenMs: number
-  /** When the member counts as offline. Set only if it is disconnected and the plan has `offlineSeconds`. */
+  /** The time from which a disconnected member counts as offline. Set only if the plan has `offlineSeconds`. */
   readonly offlineMs?: number
   /** When bytes of its masked update last arrived; 0 if none have. */
   readonly receivedMs: number
@@ -35,7 +35,7 @@ export interface GroupFacts {
 export interface AwaitedNode {
   /** Set if it has trained already: when its last group ended or went on without it. */
   readonly releasedMs?: number | undefined
-  /** For a probe or a disconnected node: the time after which the round does not wait for it. */
+  /** The time at which the round stops waiting for the node. Set if it is disconnected or in `RoundFacts.probes`. */
   readonly untilMs?: number | undefined
 }
 
@@ -171,7 +171,7 @@ function getFormingTime(facts: MaskingFacts, possible: number): number {
   return times.reduce((a, b) => Math.max(a, b), -Infinity)
 }
 
-/** For the status. Returns a function that tells until when the groups wait for a disconnected node. */
+/** Returns a function that gives the time until which the groups wait for a disconnected node. The status shows it. */
 export function getGroupWaits(facts: MaskingFacts): (node: string) => number {
   const members = new Map(
     facts.groups.flatMap((group) =>

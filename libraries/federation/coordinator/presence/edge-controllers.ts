@@ -229,7 +229,7 @@ function endGrace(state: ControllerState): void {
 /** A controller's report, truncated and restricted to the nodes of its zone. */
 export interface CheckedReport extends Omit<TierReport, 'participants' | 'transferred' | 'silences'> {
   readonly participants: ReadonlyMap<string, ParticipantState>
-  /** Each disconnected node's last contact, by this process's clock. Controllers up to 0.5.0 do not report it. */
+  /** Maps each disconnected node to its last contact, on this process's clock. Absent from controllers up to 0.5.0. */
   readonly contactsMs?: ReadonlyMap<string, number>
 }
 

@@ -18,9 +18,9 @@ export interface NodeRecord {
   readonly stream: unknown
   /** The pod's last message, or when this process noticed the end of its stream. */
   readonly lastSeenMs: number
-  /** The pod's last sign of life, including transfers. Unlike `lastSeenMs`, it excludes the wait for a ping timeout. */
+  /** The time of the pod's last sign of life, such as a transfer. It precedes `lastSeenMs` after a ping timeout. */
   readonly contactMs: number
-  /** When a new plan added the pod, marked it as started or moved it to another zone. It could not connect earlier. */
+  /** The earliest time the pod could connect: when a plan added it, marked it as started or changed its zone. */
   readonly expectedMs: number
   readonly progress: Progress | undefined
   /** The round that the pod is training from, as last reported or assigned; 0 for none. */

@@ -23,7 +23,7 @@ export interface SessionOptions {
   readonly recheckedPaths: ReadonlySet<string>
 }
 
-/** The open connections by their peer's address, which is all that grpc-js reveals about a call's connection. */
+/** The open connections, keyed by peer address, because grpc-js reveals nothing else about a call's connection. */
 const connections = new Map<string, { readonly session: ServerHttp2Session; silentMs: number }>()
 
 /**

@@ -1,5 +1,5 @@
-// The steps of the protocol that compute keys, signatures, shares and masks. Pods and the hub always use these. Only a
-// simulation passes other functions, and they are in the CLI's code, which neither of those programs may import.
+// The steps of the protocol that compute keys, signatures, shares and masks. Only a simulation replaces them. Its
+// replacements are in the CLI's code, which pods and the hub may not import, so they always use the real steps.
 import { checkGroup, hasSignedKeys } from './group.ts'
 import { createKeys, createShares, getMemberMasks, openShares } from './member.ts'
 import { recoverMasks } from './unmask.ts'
