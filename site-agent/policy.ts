@@ -61,7 +61,7 @@ const DatasetPolicy = z.strictObject({
   sheet: Name.optional(),
   /** With this, `columns` lists tags. The two columns need not be listed, so no other setting can read them. */
   longForm: z.strictObject({ tagColumn: Name, valueColumn: Name }).optional(),
-  /** The columns that identify a row's person. Minimum counts then count people, and a guarantee must protect each. */
+  /** The columns that identify a row's person. If set, minimum counts and guarantees apply to people, not rows. */
   person: z.preprocess((given) => (typeof given === 'string' ? [given] : given), BOUNDS.groupBy).optional(),
   /** `columns`, `convert`, `person` and `require.groupBy` use the new names. */
   rename: reader.rename.refine(
@@ -77,7 +77,9 @@ const DatasetPolicy = z.strictObject({
     .strictObject({
       guarantee: z.enum(['Any', 'Rows']),
       maxEpsilon: z.number().gt(0),
-      /** The unit of `guarantee`, `maxEpsilon` and `budget`. Default: `person`, or one row. */
+      /**
+       * The columns that identify whom `guarantee`, `maxEpsilon` and `budget` protect. Default: `person`, or each row.
+       */
       groupBy: BOUNDS.groupBy,
       minMembers: BOUNDS.minMembers,
       minCount: z.int().min(1),
@@ -269,7 +271,7 @@ function checkSensorRules(dataset: string, rules: z.infer<typeof DatasetPolicy>)
     )
 }
 
-/** Adds `person` to the allowed `columns`, because a guarantee must group by it. Other uses of it are refused. */
+/** Adds `person` to the allowed `columns`, so that a guarantee can group by it. The site refuses any other use. */
 function withPerson(dataset: string, rules: z.infer<typeof DatasetPolicy>): typeof rules {
   const { person, columns, require } = rules
   if (!person) return rules

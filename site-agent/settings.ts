@@ -1,5 +1,5 @@
-// Follows the owner's policy and profile. A typing error in either must not stop the machines, so a site with a
-// profile keeps its last valid settings, also across a restart.
+// Reloads the owner's policy and profile. A typo in either file must not stop the sensors and actuators, so a site with
+// a profile keeps its last valid settings, also across a restart.
 import { rm } from 'node:fs/promises'
 import * as z from 'zod'
 import { digestValue } from '#federation/sites/documents.ts'
@@ -10,7 +10,7 @@ import type { SiteProfile } from './collection/profile.ts'
 import { type SitePolicy, readPolicy, toPolicy } from './policy.ts'
 import type { SitePaths } from './state.ts'
 
-/** The last valid settings. Only the policy's serving fields are kept: while it is invalid, no campaign runs. */
+/** The last valid settings. Only the policy's serving fields are kept, as an invalid policy allows no campaign. */
 const KeptSettings = z.object({
   formatVersion,
   profile: z.string(),

@@ -88,7 +88,7 @@ const FitRequest = z.object({
 })
 export type FitRequest = z.infer<typeof FitRequest>
 
-/** A model's version or change that the owner must accept before it commands an actuator. */
+/** Asks the owner to accept a new version, or changed inputs or outputs, before the model drives an actuator. */
 const Question = z.object({ id: z.string(), review: z.array(z.string()), isDenied: z.boolean() })
 export type Question = z.infer<typeof Question>
 

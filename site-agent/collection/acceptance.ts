@@ -1,5 +1,5 @@
-// What the owner has accepted of a model that commands actuators. The record is outside the agent's directory, so
-// nothing that the center does to the model removes it.
+// Records which versions, inputs and outputs the owner has accepted for a model that drives actuators. The record is
+// outside the agent's directory, so nothing that the center does to the model removes it.
 import { join } from 'node:path'
 import * as z from 'zod'
 import { digestValue } from '#federation/sites/documents.ts'
@@ -18,7 +18,7 @@ const AcceptanceRecord = z.object({
   model: z.string(),
   /** Counts the acceptances. It is part of each decision's ID, so going back to an old version needs a new decision. */
   serial: z.int(),
-  /** The first facts that the center has sent, or those that the owner has accepted since. */
+  /** The model's description from the center. A change to its inputs or outputs needs the owner's acceptance. */
   facts: ModelFacts,
   /** The ID of the decision that accepted `facts`. Absent for the first facts, which need no decision. */
   factsId: z.string().optional(),
@@ -32,7 +32,7 @@ export interface ModelSituation {
   readonly model: string
   /** The center's current description of the model. Absent if the center's orders do not list the model. */
   readonly offered: ModelFacts | undefined
-  /** The orders list models, but not this one. */
+  /** The center has sent its list of the site's models, and this model is not in it. */
   readonly isUnassigned?: boolean
   readonly served: ServedVersions[string] | undefined
   readonly needsAcceptance: boolean
@@ -47,7 +47,7 @@ export interface ModelVerdict {
   readonly state: string
   /** `state` describes a problem that the owner cannot solve by accepting something. */
   readonly isStuck?: boolean
-  /** The earlier decisions that are in force. */
+  /** The IDs of the owner's past decisions about this model that still apply. */
   readonly ids?: readonly string[]
 }
 
@@ -92,8 +92,8 @@ export async function judgeModel(
 }
 
 /**
- * Lists the accepted versions of all models, including those that no actuator uses now: one may be out of the profile
- * only for maintenance. Skips damaged records, which `judgeModel` reports.
+ * Lists the accepted versions of all models. Includes models that no actuator uses now, because an actuator may have
+ * been taken out of the profile only for maintenance. Skips damaged records, which `judgeModel` reports.
  */
 export async function listAccepted(
   paths: SitePaths,
@@ -137,8 +137,8 @@ async function applyDecisions(
 }
 
 /**
- * Updates the record after the agent has switched versions. An accepted version keeps the facts that it was accepted
- * with: they say whether it is trained, so new facts could let an untrained version drive actuators.
+ * Updates the record after the agent has switched versions. Until then, an accepted version keeps its `facts`. They say
+ * whether the model is trained, so newer facts could let an older, untrained version drive actuators.
  */
 function followAgent(
   record: AcceptanceRecord,

@@ -1,5 +1,5 @@
-// Plans the collector and the agent's rules from the owner's profile, the orders and the owner's decisions. It needs
-// only what is on disk, so it goes on without the center.
+// Plans the collector's configuration and the agent's rules from the owner's profile and decisions, and from the
+// center's orders. All of these are on disk, so planning continues while the center is unreachable.
 import { qualifiedName } from '#federation/model-name.ts'
 import type { Orders } from '#federation/sites/documents.ts'
 import { ModelFacts } from '#federation/sites/model-facts.ts'
@@ -32,7 +32,7 @@ export interface CollectionState {
   /** Each problem's error or messages, keyed by the reason that is reported to the center. */
   readonly problems: ReadonlyMap<string, unknown>
   readonly questions: readonly Question[]
-  /** The IDs of the earlier decisions that are in force. */
+  /** The IDs of the owner's past decisions about models that still apply. */
   readonly acceptances: readonly string[]
   /** For the owner's status and log. */
   readonly notes: readonly string[]

@@ -175,7 +175,7 @@ describe("the owner's status", () => {
     await using dir = await makeDir()
     const paths = getSitePaths(dir.path, {})
     await planCollection(paths, toInput({}))
-    // An unassignment must not make the site forget what it has seen.
+    // The site must remember the model's description even if the center stops assigning the model for a while.
     await planCollection(paths, toInput({ orders: { ...ORDERS, models: [] } }))
     const { questions, rules } = await planCollection(
       paths,

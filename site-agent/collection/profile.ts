@@ -40,7 +40,7 @@ export function parseProfile(bytes: Uint8Array, context: ProfileContext): SitePr
   if (unsupported.length > 0) throw new Error(unsupported.join('; '))
   const { actuators = [] } = spec
   const profile = { name, namespace: actuators.length > 0 ? findNamespace(given, context) : '', spec }
-  // The empty text skips the size check, which matters only for a pod's environment variable.
+  // Passing '' skips the check of the configuration's size, which matters only if a pod gets it in its environment.
   const invalid = findConfigError(profile, '')
   if (invalid) throw new Error(invalid)
   return {

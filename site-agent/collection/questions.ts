@@ -70,7 +70,7 @@ const OBJECTIONS: Record<Objection, string> = {
   Personalized: 'it is served with personal parameters, which no acceptance covers',
 }
 
-/** Completes the sentence "model NAME …". `id` is that of the decision about the active version. */
+/** Completes the sentence "model NAME …". `id` identifies the owner's decision about the active version. */
 export function describeVersions(
   { active, waiting }: ServedVersions[string],
   {

@@ -11,11 +11,14 @@ export interface CommandRule {
   /** The shape that a version must have to command. Absent while no version may. */
   readonly shape?: ModelShape | undefined
   /**
-   * The accepted versions, if the owner must accept each one. The first was accepted last, and is the only one that the
-   * agent may switch to. The second, if any, commands until that switch.
+   * The digests of the accepted versions, if the owner must accept each version. The agent may switch only to
+   * `digests[0]`, the most recently accepted one. Until it has switched, `digests[1]` may still drive the actuators.
    */
   readonly digests?: readonly string[] | undefined
-  /** Versions that the center cannot replace. One stays here if its acceptance is withdrawn, so it can be restored. */
+  /**
+   * Digests of the versions that the center cannot replace once they are installed. A version stays here if the owner
+   * withdraws its acceptance, so that the owner can accept it again.
+   */
   readonly held?: readonly string[] | undefined
 }
 
@@ -48,7 +51,10 @@ export type ServedVersions = Readonly<
   >
 >
 
-/** Whether no version may command. Without `active`, only the rule decides: the agent may just be restarting. */
+/**
+ * Whether no version may drive the actuators. `active` may be missing only because the agent is restarting, so in that
+ * case the rule alone decides.
+ */
 export const isStopped = (rule: CommandRule, active: ActiveVersion | undefined): boolean =>
   active ? findObjection(rule, active) !== undefined : !rule.shape || rule.digests?.length === 0
 
@@ -72,7 +78,7 @@ function fitsShape({ columns, rows, classes }: ActiveVersion['declared'], shape:
   )
 }
 
-/** Whether the agent must keep `installed` instead of switching to `next`, or to any version if that is undefined. */
+/** Whether the agent must keep `installed` instead of switching to `next`. Without `next`: whether it is in `held`. */
 export function isHeld(
   { digests = [], held = [] }: CommandRule,
   installed: string,

@@ -1,5 +1,5 @@
-// If the owner has not said which column identifies the person, any column with repeated values is a candidate. A set
-// of rows is then common enough to describe only if it has enough different values in every candidate. Pure.
+// If the owner has not said which column identifies the person, any column with repeated values is a candidate for
+// that role. A set of rows may be described only if it has enough different values in every candidate column. Pure.
 import type { Cells, ColumnTable } from '#data-readers/cells/table.ts'
 import { toId } from '#data-readers/windows/group-spelling.ts'
 import { sum, sumBy } from '#util/sum.ts'
@@ -7,8 +7,8 @@ import { sum, sumBy } from '#util/sum.ts'
 /** As in a Statistics task. */
 export const DEFAULT_FLOOR = 10
 /**
- * `areCommon` returns false once it has read this many cells per row, so its cost does not grow with the table's width.
- * With up to this many candidates, the limit never changes the result.
+ * `areCommon` gives up and returns false after reading this many cells per row, so that wide tables cost no more.
+ * With at most this many candidate columns, the limit never changes the result.
  */
 const MAX_CELLS_PER_ROW = 32
 const NO_ID = -1
@@ -96,9 +96,10 @@ function toCandidate(
   const named = sum(sizes)
   // Also count the values of rows that were not kept in memory: a sorted file may begin with only a few people.
   const distinct = sizes.length + sumBy(counts.keys(), (text) => Number(!spellings.has(text)))
-  // Skip columns with few values or only unique ones. One with empty cells stays: it may name each person only once.
+  // Skip columns with few values, or with a different value in every row. A column with empty cells stays a candidate,
+  // because it may name each person only in that person's first row.
   if (distinct < DEFAULT_FLOOR || sizes.length === ids.length) return undefined
-  // Cap the requirement instead of skipping a column with fewer than `floor` values, or a higher floor would show more.
+  // A column with fewer than `floor` values requires all of them. Skipping it would let a higher floor reveal more.
   const needed = Math.min(floor, distinct)
   return { name, ids, needed, enoughRows: ids.length - named + sum(sizes.sort().subarray(1 - needed)) }
 }

@@ -74,7 +74,7 @@ export async function describeDataset(
   return { description, notes, isCautious: floor.candidates !== undefined }
 }
 
-/** Returns only the type of a column whose values `candidates` withholds. The column's name is safe to show. */
+/** Returns the type of a column whose values `candidates` withholds, so that the description can still list it. */
 function findType(
   cells: Cells,
   title: string,
@@ -201,7 +201,7 @@ function listNotes(
   return [...(table.notes ?? []), ...notes.filter((note) => note !== false)]
 }
 
-/** Tells the owner what the floor counts. `reduced` lists the columns in which `candidates` withheld values. */
+/** Tells the owner whether the floor counts rows or people. `reduced` lists the columns with withheld values. */
 function noteUnit(
   { candidates }: Floor,
   groupBy: readonly string[] | undefined,

@@ -10,7 +10,10 @@ import { TIME } from './summarize.ts'
 
 /** A number, with or without a unit, or a cell that stands for none. */
 const LIKE_CELL = /^[-+<>≤≥]?\s?\d[\d.,/]*\s?[^\d\s_]{0,4}$|^(?:n\/?a|nan|null|[-?.]+)$/i
-/** A line is a header if it is unique in this many columns of repeating values. A data row can be in one or two. */
+/**
+ * The first line counts as a header if its cell occurs nowhere else in at least this many columns whose values
+ * otherwise repeat. A data row can have such a rare value in one or two columns.
+ */
 const MIN_REPEATING = 3
 const NO_HEADER =
   "its first line looks like a row or a title, which must not be passed on. In the policy, list the names in the header as the data set's columns, or name the columns of a file without a header in csv.header"
@@ -29,7 +32,10 @@ export async function checkHeader(path: string, options: ReadOptions): Promise<b
   return true
 }
 
-/** Throws if the header looks like data: a name is like a number or a time, or recurs in a table without numbers. */
+/**
+ * Throws if the header looks like data: a column's name resembles a number or a time, or, in a table without numeric
+ * columns, is also one of the column's values.
+ */
 export function checkNames(
   { columns: all, hasUnitLine }: ColumnTable,
   columns: readonly ColumnDescription[],

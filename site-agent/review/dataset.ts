@@ -15,7 +15,7 @@ import { getSensorSettings, omitLayout } from './readings.ts'
 export interface LocalDataset extends LocalFiles {
   /** The JSON that a training pod gets. */
   readonly configuration: string
-  /** The center's settings that the policy's `rename`, `convert`, `missing` and `csv`, or the profile, have changed. */
+  /** The reader settings that differ from the center's because of the policy (such as `rename`) or the profile. */
   readonly own?: Terms['data']
   /** Set if the labels come from another data set. */
   readonly log?: LocalFiles & { readonly name: string }
@@ -134,7 +134,7 @@ function limitReading(policy: DatasetPolicy, { dataset, data, trainer, rows }: R
   return {
     ...Object.fromEntries(settings),
     ...((columns ?? convert) && { inferableColumns: inferable }),
-    // Under a Rows guarantee, `person` is not needed: the guarantee groups by it, and replaces the minimum counts.
+    // Omit `person` under a Rows guarantee, which already groups rows by person and turns the minimum counts off.
     ...(person && !rows && { person, ...('labels' in data && { groupBy: data['groupBy'] ?? person }) }),
     // With a sampling rate, the noise protects even one chosen row, and this failure would reveal it.
     ...('where' in data && { minFilteredRows: rows?.samplingRate ? undefined : policy.require.minCount }),

@@ -134,7 +134,7 @@ function describeSplit({ plan, retrains, rows, isEvaluator }: Proposal, first: o
 export const MASKED_TREES =
   'Masks do not hide that a rare class or value is from your site, because the survey is not masked. The bins of round 1 are about as fine as the values, so the center can read such a row.'
 
-/** Tells the owner what the minimum count does not protect, because it is easy to overestimate. */
+/** Tells the owner what the minimum count does not protect, because its protection is easy to overestimate. */
 export function describeMinimum({ dataset, proposal }: ReviewFacts): Lines {
   if (proposal.rows) return []
   const own = getOwnMinCount(dataset, proposal)

@@ -88,7 +88,7 @@ function checkLog({ name, policy }: LabelLog, { data, rows, trainer }: Reading):
   if (problem) throw new Refusal(`the labels cannot come from data set ${name}: ${problem}`)
 }
 
-/** The stricter of the two minimum counts applies to the samples, because each of them has a label from the log. */
+/** Raises the data set's `minCount` to that of the label log, because each sample contains a label from the log. */
 function withLogMinimum(dataset: DatasetPolicy, log: LabelLog): DatasetPolicy {
   const { minCount = 0 } = log.policy.require
   return minCount > (dataset.require.minCount ?? 0)

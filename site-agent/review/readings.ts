@@ -64,7 +64,7 @@ function findOtherLayout({ layout, calendar }: SensorData, data: Data): string |
   return 'calendar' in data && !calendar ? "its owner must add the calendar to the site's profile" : undefined
 }
 
-/** Removes `time` and `groupBy`, whose columns the policy need not list. Refuses other uses of the device names. */
+/** Removes `time` and `groupBy`, whose columns the policy need not list. Only `groupBy` may use the device column. */
 export function omitLayout(dataset: string, settings: DatasetConfiguration): DatasetConfiguration {
   const chosen = { ...settings, time: undefined, groupBy: undefined }
   const isDevice = (name: string): boolean =>

@@ -117,7 +117,10 @@ function findMissingGuarantee(
   return `an epsilon of at most ${maxEpsilon}, but the campaign's noise gives ${roundEpsilon(epsilon)}`
 }
 
-/** A Rows guarantee turns off `minCount`, whose refusals would leak a count. Checks that it is strong enough. */
+/**
+ * A Rows guarantee turns off the policy's `minCount`, because refusing too few rows would leak their count. Returns
+ * what is missing if the guarantee is too weak to replace `minCount`.
+ */
 function findMissingLimit(
   { require: { minCount, maxEpsilon }, budget }: DatasetPolicy,
   { rows, epsilon = 0, data }: Proposal,

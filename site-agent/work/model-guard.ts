@@ -57,7 +57,7 @@ export class ModelGuard implements VersionGuard {
     return this.#rules.assigned.includes(installed.uid ?? '') || this.holds(installed)
   }
 
-  /** Whether the model may command. It must be requested by its qualified name, as a short name can match another. */
+  /** Whether the model may drive actuators. `path` must be its qualified name: a short name can match another model. */
   admits(path: string, serving: ActiveModel): boolean {
     const rule = path === qualifiedName(serving.manifest) && this.#findRule(serving.manifest)
     return rule ? findObjection(rule, describeActive(serving)) === undefined : false

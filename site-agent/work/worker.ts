@@ -1,5 +1,5 @@
-// A site's child process. It runs a collector, or else the code of a training pod, an agent or a probe, which reach the
-// hub through the site's endpoint.
+// A site's child process. It runs a collector, or the code of a training pod, an agent or a probe. All but the
+// collector reach the hub through the site's endpoint.
 import { type Context, type Dependencies, softwareVersion } from '#edge-agent/actions/context.ts'
 import { returnUnusedMemory } from '#edge-agent/footprint.ts'
 import type { VersionGuard } from '#edge-agent/model-server/install/version-guard.ts'
