@@ -1,5 +1,5 @@
-// Finds out whether the hub can run where the chart puts it. Replaces the hub's PersistentVolumeClaim if that ties the
-// hub to another node, or if its storage class differs from the chart's.
+// Finds out whether the hub can run where the chart puts it. Replaces the hub's PersistentVolumeClaim if its volume is
+// on another node, or if its storage class differs from the chart's.
 import { findPinnedVolume } from '#insights/diagnosis/hub-volume.ts'
 import { type Node, nodes, type Pod, pods } from '#operator/kube/resources.ts'
 import { toNodeView } from '#operator/runtime/views.ts'
@@ -19,7 +19,7 @@ export interface HubLocation {
   readonly podNode: string | undefined
   /** The host of a local volume. */
   readonly claimHost: string | undefined
-  /** The storage classes of the existing claim and of the chart. */
+  /** The storage class of the hub's existing PersistentVolumeClaim. `chartClass` is the one that the chart asks for. */
   readonly claimClass: string | undefined
   readonly chartClass: string | undefined
   readonly isChartClassMissing: boolean
@@ -32,7 +32,7 @@ export interface HubPlacement {
   readonly abandonedHost: string | undefined
   /** The claim's storage class, if the chart names another one. */
   readonly abandonedClass: string | undefined
-  /** The chart's storage class, if it differs from the claim's and no StorageClass has its name. */
+  /** The chart's storage class, if it differs from the claim's and does not exist in the cluster. */
   readonly missingClass: string | undefined
   /** The hub's nodes, if all of them are cordoned. */
   readonly cordoned: string[]

@@ -57,7 +57,7 @@ export async function readSystem(client: KubeClient): Promise<SystemState> {
 export const hasNode = (client: KubeClient, selector: string): Promise<boolean | undefined> =>
   hasAny(client.list(nodes, { labelSelector: selector, limit: 1 }))
 
-/** A filtered list can return an empty page before its matches, so a continue token counts as a match. */
+/** Whether a list has items. A continue token counts as yes, because a filtered list can start with an empty page. */
 const hasAny = (listing: Promise<ListPage<unknown>>): Promise<boolean | undefined> =>
   orUndefined(listing.then(({ items, continueToken }) => items.length > 0 || continueToken !== undefined))
 

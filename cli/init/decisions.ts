@@ -57,7 +57,7 @@ export type OpenQuestion = { readonly text: string } & (
   | { readonly flag: 'role'; readonly answers: readonly ('category' | 'subject' | 'number')[] }
 )
 
-/** Printed as "EVIDENCE, so CHOICE; FLAG". A warning is about something that probably makes the result wrong. */
+/** Printed as "`evidence`, so `choice`; `flag`". Use the kind `warning` if the result is probably wrong. */
 export interface Remark {
   readonly kind: 'note' | 'warning'
   /** The name of a column, or else a few words for a part of the data or the campaign. */

@@ -7,7 +7,7 @@ const OFFLINE_SECONDS = 60
 const COMMENT =
   'With its quorum, a round stops waiting for a node that has been offline this long. Remove this if nodes train offline.'
 
-/** Adds nothing if the quorum needs every one of the `asked` nodes. */
+/** Sets `completion.offlineSeconds`, unless the quorum needs all nodes. `asked` is the number of nodes per round. */
 export function withOfflineSeconds<Fields extends Pick<CampaignFields, 'completion'>>(
   campaign: Commented<Fields>,
   asked: number,

@@ -7,7 +7,7 @@ import type { Entry } from './write-folder.ts'
 
 export interface Prepared {
   readonly proposal: Proposal
-  /** The data files of the folder. */
+  /** The data files to put into the folder that `init` creates. */
   readonly entries: readonly Entry[]
   /** Whether a part of the data was not read. */
   readonly isPartial?: boolean
@@ -21,6 +21,6 @@ export type Prepare = (name: string, request: Request, model: Uint8Array | undef
 export interface Labeler {
   /** Returns the adjusted request, the target to predict, and a step that adds the data set with the labels. */
   readonly plan: (data: Tables, request: Request) => { request: Request; target: Target; step: Step }
-  /** Returns a link to the file with the labels for each of these data directories. */
+  /** Returns the links to create: one in each node's data directory (`dirs`), pointing to the file with the labels. */
   readonly link: (dirs: readonly string[]) => Entry[]
 }

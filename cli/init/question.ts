@@ -19,8 +19,9 @@ export class Question extends Error {
 }
 
 /**
- * Runs `work`, asks the user each question that it throws or that its proposal has guessed at, and runs it again with
- * the answer as a flag. An empty answer accepts the guess, and `kept` records it so that it is not asked again.
+ * Runs `work`, asks the user about its open questions, and runs it again with each answer as a flag. A question is
+ * either thrown, or attached to a guess in the proposal. An empty answer accepts the guess, which `kept` then
+ * remembers.
  */
 export async function withAnswers<Result extends { readonly proposal: Proposal }>(
   flags: InitFlags,
@@ -53,7 +54,7 @@ export async function withAnswers<Result extends { readonly proposal: Proposal }
   return result
 }
 
-/** Returns no flag for an answer that was not offered, so that the question comes again. */
+/** Turns an answer about a column's role into a flag. An invalid answer gives no flag, so the question is repeated. */
 function toRoleFlag(
   column: string,
   offered: readonly string[],

@@ -30,8 +30,8 @@ export function getCells(object: KubeObject, now: number): Cell[] {
 }
 
 /**
- * Moves the metric's name and coverage from the cells into a legend line, so that scripts that parse the columns keep
- * working. It also drops the ATTENTION column, because the callers describe problems in full.
+ * Replaces the columns for the metric's name and coverage with a legend line, because extra columns would break scripts
+ * that parse the table. It also drops the ATTENTION column, because the callers describe problems in full.
  */
 export function splitMetricName(all: readonly Cell[]): { cells: Cell[]; legend: string | undefined } {
   const name = all.find(({ column }) => column === METRIC_NAME_COLUMN)?.text

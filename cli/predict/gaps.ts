@@ -10,7 +10,7 @@ import type { TracedRows } from './traced-source.ts'
 
 const MAX_LISTED = 10
 
-/** Call this after predicting, when `reasons` lists all rows without a prediction. `order` sorts the rows by series. */
+/** Call this after predicting, once `reasons` has all rows that got no prediction. `order` lists the rows by series. */
 export function describeGaps(
   { rows, features, featureColumns, arrays, numbers, trace }: TracedRows,
   order: Uint32Array | undefined,

@@ -16,7 +16,7 @@ interface Trace {
   readonly kept: Map<string, string[]>
   readonly reasons: Map<number, string>
   readonly strays: number[]
-  /** By column: the rows with a value that is not among its categories. Empty if the rows are combined into steps. */
+  /** Maps each column to the rows in which it has an unknown category. Empty if rows are combined into time steps. */
   readonly unknown: Map<string, Set<number>>
 }
 

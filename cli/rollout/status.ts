@@ -59,7 +59,7 @@ function describeVersions(model: EdgeModelResource): RolloutReport {
   return { text, outcome: isDone ? 'succeeded' : 'running' }
 }
 
-/** Whether a newer version is still to be rolled out, as just after a push, although all nodes look up to date. */
+/** Whether a newer version awaits its rollout. Just after a push, the status still says that all nodes are updated. */
 function hasNext({ rollout, versions }: EdgeModelStatus): boolean {
   if (!rollout) return false
   const { stableVersion = 0, refusedVersions = [], waitingVersions } = rollout

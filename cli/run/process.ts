@@ -52,7 +52,7 @@ export async function runAndExit(
 
 function watchSignals({ keepReadings }: RunFlags): AbortSignal {
   const interrupted = new AbortController()
-  // A repeated signal ends the process without the orderly stop. `keepReadings` delays that until it has saved.
+  // A second signal ends the process at once. With `--keep-readings`, the readings are saved before that.
   for (const name of ['SIGINT', 'SIGTERM'] as const) {
     process.once(name, () => {
       interrupted.abort(new Error(`received ${name}`))

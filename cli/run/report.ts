@@ -74,7 +74,7 @@ async function endCompleted(
   return allServeLatest
 }
 
-/** Lists the models with the verdict's metric instead of accuracy, at which even a constant prediction can do well. */
+/** Lists the models, with the verdict's metric in place of accuracy. A constant prediction can have high accuracy. */
 function listModels({ caches }: LocalCampaign): EdgeModelResource[] {
   return caches.models.list().map((model) => {
     const [campaign] = caches.campaigns.list(

@@ -43,7 +43,7 @@ export function createServeCommand(dependencies: Dependencies): Command {
       'directory with any of username, password, ca.crt, tls.crt and tls.key for the broker',
     )
     .action(async (source: string, flags: ServeFlags) => {
-      // Only an .onnx file surely needs ONNX Runtime. Other sources may hold safetensors, so they fail later if at all.
+      // Check early only for an .onnx file. Other sources may hold safetensors, which need no ONNX Runtime.
       if (source.endsWith('.onnx')) await requireRuntime()
       const { serveAndExit } = await import('./process.ts')
       await serveAndExit(source, flags, dependencies)

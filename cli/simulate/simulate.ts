@@ -225,7 +225,7 @@ async function writeFiles(runs: readonly RunResult[], { csv, plot, out }: Simula
   print(`\nSaved to ${out}: ${[...files.keys()].join(', ')}`)
 }
 
-/** Returns the files to save. NAME.onnx is the refit's model if there is one, and NAME.test.json always scores it. */
+/** Returns the files to save. After a refit, NAME.onnx and its scores in NAME.test.json are those of the refit. */
 function listFiles(run: RunResult): Map<string, string | Uint8Array> {
   const { name, round, refit } = run
   const final = refit?.final?.model ? refit.final : run.final

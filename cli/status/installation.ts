@@ -1,5 +1,5 @@
-// Reads the facts that `status` shows but does not rate: the last backup, agents without a node, and the namespaces that
-// do not share nodes safely.
+// Reads facts that `status` shows without counting them as problems: the last backup, whether the agents' DaemonSet
+// selects no node, and the namespaces that lack SHARED_NODES_LABEL.
 import { BACKUP_LEASE, SHARED_NODES_LABEL } from '#crds/common/names.ts'
 import { EDGE_LABEL, hasDefaultAffinity } from '#insights/diagnosis/placement.ts'
 import { DEFAULT_SYSTEM_NAMESPACE } from '#insights/snapshot.ts'

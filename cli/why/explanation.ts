@@ -80,7 +80,7 @@ export function listObjects({ campaigns, models, profiles, budgets }: Fleet): Ex
   ]
 }
 
-/** Budgets are separate from `listObjects` and need the prefix pb/, because they often share a campaign's name. */
+/** Not part of `listObjects`, because a budget often has a campaign's name. Users select one with the prefix `pb/`. */
 export function listBudgets({ budgets = [] }: Fleet): ExplainedObject[] {
   return budgets.map(({ metadata: { namespace = '', name, uid }, spec, status }) => {
     const state = status?.epsilon ? `epsilon ${status.epsilon} of ${spec.epsilon} charged` : 'Pending'

@@ -34,7 +34,7 @@ export interface ColumnChoice extends InputChoice {
   readonly ignored: readonly Profile[]
 }
 
-/** The index, in the result of `listChoices`, of the set that also has the groupBy columns as inputs. */
+/** `listChoices` returns several sets of input columns. The set at this index also includes the `groupBy` columns. */
 const WITH_GROUPS = 3
 
 export function chooseInputs(columns: readonly Profile[], request: InputRequest): InputChoice {
@@ -50,7 +50,7 @@ export function chooseInputs(columns: readonly Profile[], request: InputRequest)
   return (wantsWindow && isNumeric ? tryWindow(columns, request) : undefined) ?? plain
 }
 
-/** Returns inputs with a window if the series are long enough. Several rows predict a failure better than one. */
+/** Returns inputs with a window of rows, which predicts failures better, or undefined if the series are too short. */
 function tryWindow(columns: readonly Profile[], request: InputRequest): InputChoice | undefined {
   const windowed = attempt(columns, request, true)
   const rows = windowed.inputs[0]?.window?.rows ?? 1
@@ -59,7 +59,7 @@ function tryWindow(columns: readonly Profile[], request: InputRequest): InputCho
     : undefined
 }
 
-/** Chooses inputs for a series or a plain table. Unless `needsWindow`, only the model's shape can ask for a window. */
+/** Chooses inputs for a series or a plain table. Without `needsWindow`, it uses a window only if the model has one. */
 function attempt(
   columns: readonly Profile[],
   request: InputRequest,
@@ -70,8 +70,8 @@ function attempt(
   const order = source.order ?? orderRows(columns, request, isSeries, needsWindow)
   const plain = columns.map((column) => withRole(column, order))
   const refined = refineColumns(plain, order, target.label)
-  // Also try the unrefined columns: the user's model may expect one that `refineColumns` leaves out, such as a counter,
-  // or that column may be the only input.
+  // Try the columns both with and without `refineColumns`. It may exclude a column, such as a counter, that the user's
+  // model expects or that is the only possible input.
   const versions = [
     refined,
     plain.map((column) => (column !== target.label && isCodeNa(column) ? withMarkers(column) : column)),
@@ -131,7 +131,7 @@ function orderRows(
     )
   if (!isSeries) return findPlain()
   if (target.task === 'forecast' || !needsWindow) return findOrder(others, { ...request, isSeries })
-  // Decide as for a plain table whether whole subjects are held out, because a window does not change that.
+  // A window does not affect whether whole subjects (such as patients) are held out, so reuse a plain table's choice.
   const {
     holdsOutGroups = false,
     omitted,

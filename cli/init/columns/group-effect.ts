@@ -7,11 +7,14 @@ import { getQuantile } from './order.ts'
 import { type RowProfile, toNumber } from './profile.ts'
 
 export interface GroupEffect {
-  /** The share of the label's variance that lies between the groups, beyond chance. */
+  /** The share of the label's variance that the groups explain, minus what random groups would explain. */
   readonly alone: number
   /** Like `alone`, but as a share of the variance that the model's inputs leave unexplained. */
   readonly added: number
-  /** The part of `added` that comes from jumps between neighboring values. It is high for codes, low for amounts. */
+  /**
+   * The part of `added` that comes from the label jumping between the column's adjacent values. It is high for category
+   * codes, such as postal codes, and low for amounts.
+   */
   readonly unordered: number
   /** The share of the label's variance that a linear regression on the column explains. */
   readonly trend: number
@@ -21,7 +24,7 @@ type Place = readonly [node: number, row: number]
 
 const MAX_SAMPLE = { rows: 20_000, cells: 500_000 }
 const MAX_CLASSES_COMPARED = 4
-/** Extreme labels are cut to these quantiles, so that a few rows cannot make a group stand out. */
+/** Numeric labels are clamped to this quantile at both ends, so that a few outliers cannot make a group stand out. */
 const CLIPPED = 0.01
 /** A floor for the unexplained share of the variance. Dividing by a tiny residual would inflate `added`. */
 const MIN_UNEXPLAINED = 0.02
@@ -95,7 +98,7 @@ function toTargets(texts: readonly string[], hasClasses: boolean): Float64Array[
     .map(([name]) => center(texts.map((text) => Number(text === name))))
 }
 
-/** Returns a function that fits the column to the residuals in `rest`, and subtracts the fit in place. */
+/** Returns a function that predicts the residuals in `rest` from the column, and subtracts that prediction in place. */
 function toTerm(column: RowProfile, texts: readonly string[]): (rest: Float64Array) => void {
   if (hasCategories(column)) {
     const groups = [...Map.groupBy(texts.keys(), (at) => texts[at]).values()]
@@ -115,8 +118,8 @@ function toTerm(column: RowProfile, texts: readonly string[]): (rest: Float64Arr
 }
 
 /**
- * Returns two sums of squares, each corrected for chance. `between` compares each group's mean with the overall mean,
- * and `rough` compares it with the average of its two neighbors.
+ * Measures how much the group means differ, as two sums of squares minus their expected noise. `between` compares each
+ * group's mean with the overall mean. `rough` compares it with the average of the two neighboring groups.
  */
 function analyze(
   values: Float64Array,
@@ -136,7 +139,7 @@ function analyze(
     const after = parts[at + 1]
     if (!before || !after) return 0
     const expected = chance + (before.chance + after.chance) / 4
-    // If the three means are independent, this difference has 1.5 times their variance.
+    // Divide by 1.5, because for independent means, `mean - (before + after) / 2` has 1.5 times the variance of one.
     return (count * ((mean - (before.mean + after.mean) / 2) ** 2 - expected)) / 1.5
   })
   return { between, rough: Math.max(0, rough) }

@@ -5,7 +5,7 @@ import type { RowProfile } from './profile.ts'
 export interface GroupRequest {
   /** The value of `--group`. */
   readonly group?: string | undefined
-  /** The columns of `--set groupBy`, of which `group` names only the first. */
+  /** All columns that the user named in `--set groupBy`. In that case, `group` is the first of them. */
   readonly givenGroups?: readonly RowProfile[] | undefined
   /** The number of nodes that each table is split into. */
   readonly nodes?: number | undefined
@@ -24,6 +24,6 @@ export interface Grouping {
   /** The columns that number subjects. */
   readonly omitted: readonly RowProfile[]
   readonly warnings: readonly Remark[]
-  /** Tells the user that `group` is a guess. It is omitted if another remark asks about the same column. */
+  /** The remark that tells the user that `group` is a guess. Absent if another remark asks about the same column. */
   readonly guess?: Remark | undefined
 }

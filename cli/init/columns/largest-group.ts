@@ -1,11 +1,12 @@
-// Finds the subject, such as a patient, with the most rows. A tree's leaf with only its rows would reveal its label.
+// Finds the subject, such as a patient, with the most rows. If one subject's rows can fill a leaf of a tree, the model
+// can reveal that subject's label.
 import { findPerson } from '../privacy/choose-unit.ts'
 import type { Proposal } from '../proposal.ts'
 import { listNames, type RowProfile } from './profile.ts'
 import { findSubjects } from './subjects.ts'
 import type { TargetFlags } from './target.ts'
 
-/** Considers `groups` and, unless the user chose them, also the column that most likely identifies a person. */
+/** Groups the rows by `groups`. If the user named no group column, it also tries the likeliest ID of a person. */
 export function findLargestGroup(
   columns: readonly RowProfile[],
   groups: readonly RowProfile[],
@@ -20,7 +21,7 @@ export function findLargestGroup(
     .sort((one, other) => other.rows - one.rows)[0]
 }
 
-/** Counts the largest group's rows. An ID means one subject across nodes only if they are parts of one table. */
+/** Counts the largest group's rows. Equal IDs on different nodes are one group only if the nodes split one table. */
 function countLargest(keys: readonly RowProfile[], isOneTable: boolean): number {
   const sizes = new Map<string, number>()
   for (const [node, first] of keys[0]?.cells.entries() ?? [])

@@ -120,7 +120,7 @@ function matchOne(port: Port, columns: readonly Profile[], needsWindow: boolean)
   return encoding && [{ columns, encoding }]
 }
 
-/** Returns the window that fits `shape`. A flat shape may fit by chance, so it counts only with `needsWindow`. */
+/** Returns the window that fits `shape`. Without `needsWindow`, only 2-D shapes count, as others may fit by chance. */
 function findWindow(shape: readonly number[], width: number, needsWindow: boolean): Input['window'] {
   const rows = product(shape) / width
   const fits = shape.length === 2 ? shape.includes(width) : needsWindow

@@ -17,7 +17,7 @@ import { getLearnedLabel } from './target.ts'
 interface Doubt {
   readonly column: RowProfile
   readonly role: Role['choice']
-  /** The share of the label's variance that depends on choosing the right role for the column. */
+  /** The share of the label's variance that the column explains, and that a wrong role would put at stake. */
   readonly share: number
   /** True if `share` refers to the label's total variance, false if to the part that the inputs leave unexplained. */
   readonly isOfAll: boolean
@@ -27,9 +27,9 @@ interface Doubt {
 
 /** Ask only about a column that explains this share of the label's variance, which changes the RMSE by about 5 %. */
 const MIN_SHARE = 0.1
-/** Integers may be category codes if this share of their effect comes from jumps between neighboring values. */
+/** Integers may be category codes if `GroupEffect.unordered` is at least this share of `GroupEffect.added`. */
 const MIN_UNORDERED = 1 / 3
-/** Integers are a quantity, not codes, if a linear trend explains more than this share of their effect, plus NOISE. */
+/** Integers are a quantity, not codes, if `GroupEffect.trend` exceeds this share of `GroupEffect.alone`, plus NOISE. */
 const MAX_TREND = 0.4
 const NOISE = 0.01
 /** The mean number of rows per value that a category needs. With fewer, the model would only memorize the rows. */
@@ -37,9 +37,9 @@ const MIN_REPEATS = 3
 const MAX_QUESTIONS = 3
 /** If less than this share of the test set's IDs occur in training, the model is clearly meant for new subjects. */
 const MIN_KNOWN = 0.5
-/** The rows needed to ask about a counter. In fewer rows, it may correlate with the label by chance. */
+/** Ask about a counter only if it has this many rows. With fewer, it may correlate with the label by chance. */
 const MIN_COUNTED = 100
-/** A counter with this many rows per value on average is shared by several series, so it is no row number. */
+/** If each value of a counter occurs this often on average, several series share it, so it is not a row number. */
 const MIN_SHARED_COUNTS = 1.5
 /** The largest median step of a row number. Steps above 1 occur when rows were removed from the table. */
 const MAX_ROW_STEP = 10
@@ -117,7 +117,7 @@ const repeats = (column: RowProfile): boolean =>
   column.size === undefined && sum(column.values.values()) >= MIN_REPEATS * column.values.size
 
 function isOpen(column: RowProfile, role: Role['choice'], hasFixedGroups: boolean): boolean {
-  // Never ask about a column that is named like `patient`: the answer "category" would list people in the manifests.
+  // Never ask about a column with a name like `patient`. As a category, its values would be listed in the manifests.
   if (isAnswered(column) || (column.kind !== 'person' && PERSON.test(toPlain(column.name)))) return false
   if (role === 'subject') return !hasFixedGroups && !(countKnown(column) < MIN_KNOWN)
   if (role === 'number') return column.isInteger && !hasCategories(column)
@@ -131,7 +131,7 @@ function countKnown({ cells, testCells = [] }: RowProfile): number {
   return tested.intersection(new Set(cells.flat())).size / tested.size
 }
 
-/** Returns the share of variance that depends on the role. For a subject, it includes what the inputs explain too. */
+/** Returns the share of the label's variance that the column explains, by the measure that suits its current role. */
 function getStake(
   { alone, added, unordered, trend }: GroupEffect,
   { column, role }: Pick<Doubt, 'column' | 'role'>,

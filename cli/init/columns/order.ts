@@ -19,7 +19,7 @@ export interface Order extends Omit<Grouping, 'group'> {
   readonly reasons?: { readonly time: string; readonly groupBy: string }
   /** The times of each group on each node, in milliseconds. They are NaN without a time column. */
   readonly series: readonly (readonly number[])[]
-  /** The length of each node's longest series, in rows: the minimum over all nodes. */
+  /** The number of rows in the longest series of a node, for the node where that number is smallest. */
   readonly shortestNode?: number
   readonly holdsOutGroups?: boolean
 }
@@ -86,7 +86,7 @@ export function findOrder(columns: readonly RowProfile[], request: OrderRequest)
   }
 }
 
-/** Under `--epsilon`, chooses groups so that no person spans several series, because each series is protected alone. */
+/** With `--epsilon`, chooses groups that keep each person in one series, because the guarantee is per series. */
 export function protectSeries(
   columns: readonly RowProfile[],
   groups: readonly RowProfile[],
@@ -99,7 +99,7 @@ export function protectSeries(
   const guess = guessUnit(columns, request, groups[0])
   if (!guess?.group) return unchanged
   const { group, ...unit } = guess
-  // Keep groups that already contain whole people. Splitting them by person would only shorten the series.
+  // If each person is already within one group, keep the groups. Grouping by person would only shorten the series.
   const isLarger = (outer: RowProfile): boolean =>
     isConstantWithin(outer, group) && !isConstantWithin(group, outer)
   return groups.length > 0 && groups.every(isLarger) ? unchanged : { groups: [group], ...unit }

@@ -43,7 +43,7 @@ export interface Profile {
   readonly counts: readonly ReadonlyMap<string, number>[]
   /** Returns the count, mean and variance for each node and then the test set, scaled from a sample to all rows. */
   readonly measure: () => Moments[]
-  /** Set if the column has further numbers that `values` lacks, because a site described them only by quantiles. */
+  /** Set if `values` lacks some of the column's numbers, because a site reported only their quantiles. */
   readonly hasUnlisted?: boolean
   /** The number of rows with each value, in sorted order. Spellings that nodes read as one value are merged. */
   readonly values: ReadonlyMap<string, number>
@@ -51,7 +51,7 @@ export interface Profile {
   readonly missing: ReadonlyMap<string, number>
   /** Texts such as NA that usually mean "missing", but are kept as categories of this column. */
   readonly markers?: readonly string[]
-  /** Set if the values rose with every raw message, before the messages were combined into rows. */
+  /** Set if the column is a sensor's counter: its value rose with every message, before messages became rows. */
   readonly isCount?: boolean
   /** Set if the user has named the column in `--category` or `--number`. */
   readonly answer?: 'category' | 'number'

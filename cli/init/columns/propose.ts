@@ -30,7 +30,7 @@ import { measureScales, STANDARD_REASON } from './scales.ts'
 import type { ProfiledSource } from './source.ts'
 import { getLearnedLabel, proposeScoring, type Target, type TargetFlags } from './target.ts'
 
-/** Throws a Question if a flag is needed. `model` has the inputs and outputs of the user's model. */
+/** Throws a Question if the user must supply a missing flag. `model` has the inputs and outputs of the user's model. */
 export function proposeForColumns(source: ProfiledSource, flags: TargetFlags, model?: ModelPorts): Proposal {
   const choice = chooseColumns(source, flags, model)
   const { target, inputs, order } = choice
@@ -108,12 +108,12 @@ function listRemarks(source: ProfiledSource, choice: ColumnChoice, flags: Target
       compared.filter(({ kind }) => kind !== 'time'),
       target,
     ),
-    // Count rare values per group only if groups are held out. Those of a time series are mostly machines, not people.
+    // A value that few groups have may identify a person. Groups that are not held out are mostly machines.
     ...describeListed(listed, order.holdsOutGroups ? groups : []),
   ]
 }
 
-/** Warns that a short recording can mislead: a filling tank looks like a counter, and a set point like an address. */
+/** Warns that a short recording can mislead: a filling tank looks like a counter, a set point like a device address. */
 function warnOfBriefSigns({ all }: ColumnChoice): Remark[] {
   const doubted = all.filter(({ kind, isNumeric }) => isNumeric && (kind === 'counter' || kind === 'address'))
   if (doubted.length === 0) return []

@@ -17,7 +17,7 @@ const DA_STATUS = 0xfc
 const DA_GOOD = 0xc0
 /** Good, but locally overridden. */
 const DA_OVERRIDE = 0xd8
-/** Bad and uncertain OPC DA qualities are below this. Sparkplug B also has the code 500, for a stale value. */
+/** OPC DA quality codes below this mean bad or uncertain. Sparkplug B adds the code 500 (STALE) for a stale value. */
 const DA_UNUSED = 0x80
 const STALE = 500
 /** Words that always mark a bad reading, and never a machine's state. */
@@ -40,7 +40,10 @@ export interface RatedFlags {
 
 export const isQualityName = (name: string, form: keyof typeof RULES): boolean => RULES[form].name.test(name)
 
-/** Sorts flags into good ones and others. It needs all of them, because 0 is good in OPC UA but bad in OPC Classic. */
+/**
+ * Sorts flags into good ones and others. Pass all flags at once: only the whole set shows whether 0 is good (OPC UA) or
+ * bad (OPC Classic).
+ */
 export function rateFlags(texts: readonly string[], form: keyof typeof RULES): RatedFlags {
   const rules = RULES[form]
   const isGood = findGoodCodes(texts)

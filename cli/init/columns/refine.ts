@@ -11,16 +11,16 @@ import { hasNameForm, rateSubjects, staysOnNodes } from './subjects.ts'
 
 /** Only this many rows of each series are examined to detect a counter. */
 const MAX_ROWS = 2000
-/** The steps that a series needs to show a counter. Fewer may rise evenly by chance. */
+/** Detecting a counter takes this many steps (differences between rows). Fewer steps may be equal by chance. */
 const MIN_STEPS = 4
 /**
- * In a counter, `share` of the steps equal its usual increment, give or take 1/`jitterParts` of it. Up to `lost` times
- * the increment also counts, because messages get lost.
+ * A column is a counter if `share` of its steps equal the usual increment, within 1/`jitterParts` of that increment.
+ * Multiples of the increment, up to `lost` times, also count, because messages get lost.
  */
 const REGULAR = { share: 0.8, jitterParts: 10, lost: 4 }
 /** This quantile of the steps estimates a counter's increment. It is low because lost messages make steps larger. */
 const UNIT_QUANTILE = 0.25
-/** Unique integers suggest row numbers only if random ones in the same range would have had this many duplicates. */
+/** Unique integers suggest row numbers only if as many random integers in their range would repeat this often. */
 const MIN_EXPECTED_REPEATS = 10
 /** Unsorted integers count as row numbers only if they fill this share of their range. */
 const MIN_FILLED = 0.5
@@ -52,8 +52,9 @@ export function refineColumns(
   )
   const people = findPeople(open, others)
   const { devices, series } = findDevices(others, keys, order)
-  // An integer can be a device's address only if groupBy separates devices. Guessed series are too uncertain, and with
-  // held-out subjects, a constant such as a patient's weight is a useful input.
+  // An integer that is constant per device counts as the device's address only if `groupBy` names the devices. Guessed
+  // devices are too uncertain. If the groups are held-out subjects, such a constant (a patient's weight) is a useful
+  // input.
   const mayBeAddress = ({ isNumeric, isInteger }: Profile): boolean =>
     !isNumeric || (isInteger && keys.length > 0 && !order.holdsOutGroups)
   const findKind = (column: RowProfile): Profile['kind'] | undefined => {
@@ -99,7 +100,7 @@ function findPeople(open: readonly RowProfile[], all: readonly RowProfile[]): Se
   )
 }
 
-/** Whether the column's name suggests people, unless it only holds yes and no, as a column `student` may. */
+/** Whether the column's name suggests people. A yes/no column, such as `student`, does not count. */
 const isNamedPerson = ({ name, values }: Profile): boolean =>
   PERSON.test(toPlain(name)) && ![...values.keys()].every((text) => /^(?:y(?:es)?|no?)$/i.test(text))
 
@@ -133,7 +134,7 @@ function findDevices(
 const readCounts = (texts: readonly string[]): number[] =>
   texts.map((text) => Number.parseFloat(text)).filter((value) => !Number.isNaN(value))
 
-/** Whether the column is a row number: too many unique integers for chance, which ascend or fill half their range. */
+/** Whether the column holds row numbers: integers that never repeat, and that ascend or fill half of their range. */
 function numbersRows({ cells, testCells = [], isInteger, missing }: RowProfile): boolean {
   if (!isInteger || missing.size > 0 || cells.some((first) => new Set(first).size < first.length))
     return false
@@ -151,7 +152,7 @@ function numbersRows({ cells, testCells = [], isInteger, missing }: RowProfile):
   )
 }
 
-/** Whether the numbers rise evenly in each series. An age, which restarts for each new engine, does not count. */
+/** Whether the column rises evenly in each series. False for an age, which restarts with each new engine. */
 function countsUp(column: RowProfile, series: readonly Series[]): boolean {
   if (!column.isNumeric) return false
   const all = series.map(({ node, rows }) => readCounts(rows.map((row) => column.cells[node]?.[row] ?? '')))
@@ -159,7 +160,7 @@ function countsUp(column: RowProfile, series: readonly Series[]): boolean {
   return long.length > 0 && long.every(risesEvenly) && !restartsLater(all, series)
 }
 
-/** Whether the values rise by a steady increment. It is rounded, because a row may average several counts. */
+/** Whether the values rise by a steady increment. The increment is rounded, as a row may average several messages. */
 function risesEvenly(values: readonly number[]): boolean {
   const steps = listSteps(values)
   const usual = Math.round(getQuantile(steps, UNIT_QUANTILE))
@@ -188,7 +189,7 @@ function restartsLater(all: readonly (readonly number[])[], series: readonly Ser
   return 2 * most.length > series.length && most.some(({ startMs }) => startMs > firstMs)
 }
 
-/** Whether the column is constant for each device, and differs between all of them. */
+/** Whether the column identifies the device: each device has one constant value, and no two have the same. */
 function namesEach(column: RowProfile, devices: readonly RowProfile[]): boolean {
   const { cells, missing, values } = column
   // A column of 0 and 1 is a state, not an address, even if one machine is always on and the other always off.

@@ -10,13 +10,13 @@ import type { Target } from './target.ts'
 export interface ProfiledSource {
   /** The number of rows of each node. */
   readonly nodes: ReadonlyMap<string, number>
-  /** These are RowProfiles, unless the source has only statistics, as the descriptions of sites do. */
+  /** Each is a RowProfile, unless the source provides only statistics and no rows, as sites do. */
   readonly columns: readonly Profile[]
   /** The time and group columns. Required if the source has no rows from which to infer them. */
   readonly order?: Order | undefined
   /** Set if the label is not one of the columns, as with `--events`. */
   readonly target?: Target | undefined
-  /** The rows that the profiles cover, with those of the test set. */
+  /** The number of rows from which the profiles were computed, including rows of the test set. */
   readonly examinedRows: number
   /** Whether the data may have missing values that the profiles do not show, as when only the first rows were read. */
   readonly mayLack: boolean

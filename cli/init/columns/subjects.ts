@@ -38,7 +38,7 @@ const MIN_REPEATS = { person: 1.1, other: 1.5 }
 const MAX_RUNS_PER_VALUE = 1.5
 const MIN_RUN_ROWS = 3
 const FULL_NAME = /^\p{Lu}[\p{L}'.-]*,?(?: [\p{L}'.-]+){0,2} \p{Lu}[\p{L}'.-]*$/u
-/** For people's names: the share of values that must look like names, and of their words that must be distinct. */
+/** In a column of people's names, this share of the values look like full names, and this share of the words differ. */
 const MIN_NAMES = 0.7
 export const MIN_UNSHARED = 0.9
 
@@ -55,7 +55,7 @@ export function isDiscrete({ kind, isInteger, size }: RowProfile): boolean {
     : ['category', 'identifier', 'counter', 'text'].includes(kind)
 }
 
-/** Returns the columns that may identify subjects, the likeliest first. Unlike `findSubjects`, it keeps attributes. */
+/** Returns the columns that may identify subjects, likeliest first. `findSubjects` then drops attributes like age. */
 export function rateSubjects(columns: readonly RowProfile[]): Subject[] {
   const rated = columns.filter(mayIdentify).flatMap((column) => rate(column, columns) ?? [])
   return rated.sort((one, other) => other.score - one.score)
@@ -102,7 +102,7 @@ function rateNamed(
   return 10 + sum([4 * Number(isPerson), 2 * Number(isWord), Number(isApart), Number(isRun)])
 }
 
-/** Whether the column counts 1, 2, 3… like a visit number. IDs may too, but they have attributes such as an age. */
+/** Whether the column counts 1, 2, 3… like a visit number. False if it has attributes such as an age, as an ID has. */
 const countsWithinSubjects = (column: RowProfile, columns: readonly RowProfile[]): boolean =>
   isCounter(column) && !isDescribed(column, columns)
 
@@ -143,7 +143,7 @@ const isDescribed = (column: RowProfile, columns: readonly RowProfile[]): boolea
       other !== column && other.values.size > 1 && isConstantWithin(other, column) && !isSortedLike(other),
   )
 
-/** Whether the values are written like the names of people: a few capitalized words, which they seldom share. */
+/** Whether the values look like people's names: a few capitalized words each, with few words repeated among them. */
 export function hasNameForm({ name, values, isNumeric }: Profile): boolean {
   if (isNumeric || values.size < FEW_SUBJECTS) return false
   if (values.size >= MANY_SUBJECTS && toPlain(name).endsWith('name')) return true
@@ -152,7 +152,7 @@ export function hasNameForm({ name, values, isNumeric }: Profile): boolean {
   return names.length >= MIN_NAMES * values.size && new Set(words).size >= MIN_NAMES * words.length
 }
 
-/** Whether most rows have the value of the row before, as those of one subject do. */
+/** Whether most rows repeat the previous row's value, as in an ID column where each subject's rows are adjacent. */
 export function comesInRuns(column: RowProfile): boolean {
   return sumBy(column.cells, ({ length }) => length) >= MIN_RUN_ROWS * describeLayout(column).runs
 }
@@ -214,7 +214,7 @@ export function isConstantWithin({ cells }: RowProfile, group: RowProfile): bool
   })
 }
 
-/** Whether each of many values belongs to one node, as its patients or its staff do. */
+/** Whether the column has many values and the nodes hardly share any, as with each hospital's patients or staff. */
 export function staysOnNodes(column: RowProfile): boolean {
   const layout = describeLayout(column)
   return layout.distinct >= Math.max(MANY_SUBJECTS, FEW_SUBJECTS * layout.sizes.length) && areApart(layout)

@@ -34,7 +34,7 @@ export function withWindow(
   return { ...input, window: { ...window, ...chosen, ...(fixed > 0 && { rows: fixed }) } }
 }
 
-/** Whether each node has a series of several windows, and no series has two rows at one time. */
+/** Whether each node has a series long enough for several windows of `rows` rows, and no series repeats a timestamp. */
 export function fitsWindow({ series, shortestNode = Infinity }: Order, rows: number): boolean {
   return shortestNode >= MIN_WINDOWS_PER_SERIES * rows && !hasRepeatedTimes(series)
 }

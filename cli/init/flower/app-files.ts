@@ -17,13 +17,13 @@ export interface AppFiles {
 
 const PROJECT_FILE = 'pyproject.toml'
 const ESSENTIALS = [PROJECT_FILE, '__init__.py']
-/** Files that are copied without a warning. JSON, text files and notebooks are not, because they often hold data. */
+/** Files that are copied without a warning. JSON, text files and notebooks get a warning, as they often hold data. */
 const CODE_OR_SETTINGS =
   /\.(pyi?|sh|toml|ya?ml|cfg|ini)$|^(README|LICENSE)(\.(md|rst|txt))?$|^requirements.*\.txt$/
 /** The most file names in one note. A longer list would bury the other notes. */
 const MAX_NAMED = 20
 
-/** Skips hidden files, virtual environments and the paths in `omitted`, without reporting them. */
+/** Lists the app's files to copy. It silently skips hidden files, virtual environments and the paths in `omitted`. */
 export function listAppFiles(app: string, omitted: readonly string[]): AppFiles {
   if (!existsSync(join(app, PROJECT_FILE)))
     throw new Error(`--flower ${app} has no ${PROJECT_FILE}; name the directory that \`flwr run\` takes`)
@@ -61,7 +61,7 @@ function statAppEntry(path: string) {
   return isWanted ? found : undefined
 }
 
-/** Lists the files that .gitignore kept out of the copy. The text is a note, and is added to a dry run's error. */
+/** Returns a note that names the files that .gitignore kept out of the copy. A failed dry run shows this note too. */
 export const describeIgnored = ({ ignored }: AppFiles): string[] =>
   ignored.length === 0
     ? []

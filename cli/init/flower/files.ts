@@ -15,7 +15,7 @@ const PACKAGE = 'tributary_fl'
 /** The app goes into an image. Anything larger has data or results in its directory. */
 const MAX_APP_MIB = 256
 
-/** Reads the app and the tributary_fl adapter, which is copied so that its version always matches the recording. */
+/** Reads the app and the tributary_fl adapter. Copying the adapter gives nodes the version that the dry run used. */
 export function readCode(app: string, files: AppFiles['copied']): Entry[] {
   if (sumBy(files, ({ size }) => size) > MAX_APP_MIB * 2 ** 20) {
     const largest = files.toSorted((a, b) => b.size - a.size).map(({ path }) => path)

@@ -29,7 +29,7 @@ export function readOuterGitignores(dir: string): Gitignore[] {
 export function matchEntries(dir: string, files: readonly Gitignore[]) {
   const matchers = files.map((file) => {
     const parents = relative(file.dir, dir).split('/').filter(Boolean)
-    // Un-ignore the parent directories: the caller is already inside them, perhaps because of a nearer `!` rule.
+    // Un-ignore `dir` and its parents. The caller has already entered them, perhaps as a nearer .gitignore allows it.
     const entered = parents.map((_, index) => `!/${'*/'.repeat(index + 1)}`)
     const rules = ignore({ ignorecase: false, allowRelativePaths: true }).add(file.patterns).add(entered)
     return (name: string) => rules.test(join(...parents, name))

@@ -72,7 +72,7 @@ export function encodeWords(
   })
   const properties = all.flatMap((property) => {
     const words = codes.get(property.name)?.map(normalizeClass)
-    // A step must keep the last category code, because the mean of two codes is meaningless.
+    // When a time step combines several readings, keep the last category code, because a mean of codes is meaningless.
     if (hasSteps && numbered.has(property.name)) return { ...property, aggregate: 'Last' as const }
     if (!property.values) return property
     const values = property.values

@@ -14,8 +14,8 @@ export function describeBuiltIn(draft: Draft, target: Target): Decision[] {
 }
 
 /**
- * Gives a forecast's label one scale as an input and as an output. Two Standard scales would cover slightly different
- * rows, and the built-in model could then not start from "no change".
+ * A forecast's label is both an input and the output, and this gives both the same fixed scale. Standard scales would
+ * differ slightly, so the untrained built-in model would not predict "no change" from the last input.
  */
 function shareLabelScale({ model, rows }: Draft, { task, label, output }: Target): Decision[] {
   if (task !== 'forecast' || !label || !output.scale) return []

@@ -44,7 +44,10 @@ export function proposeTrees(draft: Draft): Decision[] {
   ]
 }
 
-/** Warns if one group could fill a leaf. The mean group size serves as a lower bound where few rows were read. */
+/**
+ * Warns if the rows of one group, such as a patient, could fill a leaf, which would reveal that group's label.
+ * `largestGroup` covers only the rows that were read, so each node's mean group size is considered too.
+ */
 function warnOfLeaves({
   largestGroup,
   groups = new Map<string, number>(),
@@ -120,7 +123,7 @@ function proposeGaps({ model: { inputs: [input] = [] }, dataset, sensor, decisio
   })
   const names = listNames(columns.filter(({ categories }) => categories))
   const isRemoved = decisions.some(({ subject, choice }) => subject === 'dataset.columns' && !choice)
-  // Add no whenUnknown rule for a sensor, whose collector drops unknown texts, or for sites, which already have one.
+  // Add no `whenUnknown` rule for a sensor (its collector drops unknown texts) or for sites (they already have a rule).
   if (names.length === 0 || isRemoved || sensor || dataset.columns?.some(({ whenUnknown }) => whenUnknown))
     return filled
   const listed = names.length + (dataset.columns?.length ?? 0) > MAX_RULES ? ['*'] : names

@@ -9,11 +9,12 @@ import { type Remark, warn } from '../decisions.ts'
 import { findIdentifiers, type Identifier, staysEqual } from './identifiers.ts'
 
 /**
- * The most inner units that a person has on average: a patient has a few stays, but a ward has many patients. The limit
- * is higher for a column with attributes such as an age. Erring upward is safe, as a larger unit protects more.
+ * An outer unit with more inner units than this, on average, is not a person: a patient has a few stays, but a ward has
+ * many patients. `described` applies if the outer unit has attributes, such as an age. A limit that is too high is
+ * safe, because protecting a whole ward also protects its patients.
  */
 const MAX_INNER_UNITS = { bare: 8, described: 16 }
-/** An outer ID needs this many inner units on average. With fewer, it may be a birth date that a few patients share. */
+/** An outer unit needs this many inner units on average. With fewer, it may be a birth date that some people share. */
 const MIN_INNER_UNITS = 1.15
 /** Limits the work, because every pair of candidates is compared. */
 const MAX_CANDIDATES = 32
@@ -33,7 +34,7 @@ export function findPerson(
     .slice(0, MAX_CANDIDATES)
   const enough = Math.max(MANY_SUBJECTS * tables, 2 * nodes)
   const numerous = repeated.filter(({ column, units }) => column === guessed || units >= enough)
-  // A column with few values, such as 3 machines, is a candidate only if it contains many units, such as stays.
+  // A column with few values (3 machines) is a candidate only if it contains the units of a column with many values.
   const candidates = repeated.filter((outer) =>
     numerous.some((inner) => inner === outer || contains(outer, inner)),
   )
@@ -76,12 +77,12 @@ function describes(outer: Identifier, inner: Identifier): boolean {
   )
 }
 
-/** Whether to protect `outer` instead of `inner`, such as the patient instead of the stay, even if few come twice. */
+/** Whether to protect `outer` instead of `inner`, such as the patient instead of the hospital stay. */
 function replaces(outer: Identifier, inner: Identifier): boolean {
   return contains(outer, inner) && (outer.isCode || outer.isPerson || hasSeveral(outer, inner))
 }
 
-/** Whether `outer` groups many people, like a ward. A patient with many visits differs by having most attributes. */
+/** Whether `outer` groups many people, like a ward. Having most of the attributes suggests that it is one person. */
 function isCrowd(outer: Identifier, inner: Identifier, all: readonly Identifier[]): boolean {
   if (!contains(outer, inner)) return false
   // Count the attributes that only `inner` has. Its total also includes `outer` and the attributes of `outer`.
@@ -95,7 +96,7 @@ function isCrowd(outer: Identifier, inner: Identifier, all: readonly Identifier[
   return outer.attributes <= Math.max(own, 1)
 }
 
-/** Guesses the column to protect, or returns undefined. It overrides `guessed`, which was chosen only for the split. */
+/** Guesses which column identifies the person to protect. `guessed` is an earlier guess, made for holding out rows. */
 export function guessUnit(
   columns: readonly RowProfile[],
   request: UnitRequest,
@@ -130,7 +131,7 @@ function warnOfSkipped(column: RowProfile): Remark[] {
   return count > 0 ? [warn(column.name, evidence)] : []
 }
 
-/** Keeps the user's groups, but warns if a person spans several. Only clear ID columns are removed from the inputs. */
+/** Keeps the user's groups, but warns if a person is in several groups. It removes only obvious IDs from the inputs. */
 export function checkUnit(
   columns: readonly RowProfile[],
   request: UnitRequest,

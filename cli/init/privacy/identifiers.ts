@@ -36,11 +36,14 @@ const MAX_MISSING_SHARE = 0.25
 const MAX_COMPARED = { columns: 64, rows: 2000 }
 /** An attribute may differ in this share of the rows that repeat an ID, to allow for typing errors. */
 const MAX_EXCEPTIONS = 0.01
-/** The share of an ID column's values that must repeat. It is higher for `other`, as measurements repeat by chance. */
+/**
+ * The share of a column's values that must repeat for it to be an ID. `code` applies if the values look like IDs
+ * (`isCode`). `other` is higher, because measurements repeat by chance.
+ */
 const MIN_REPEATED = { code: 0.01, other: 0.15 }
-/** The values per node that an ID column needs if the nodes share values. With fewer, it is taken for a category. */
+/** If the nodes share a column's values, it needs this many distinct values per node to be an ID and not a category. */
 const MIN_SHARED_UNITS = 30
-/** A constant column counts as an attribute only if an unrelated one would have differed in this many repeated rows. */
+/** A column that is constant per ID is an attribute only if chance would have made it differ in this many rows. */
 const MIN_AGREEMENTS = 10
 /** Numbers with this many digits look like IDs. Weights in grams and postal codes have fewer. */
 const MIN_CODE_DIGITS = 6
@@ -48,7 +51,7 @@ const MIN_CODE_DIGITS = 6
 const MIN_DENSE_SHARE = 0.9
 /** Values are sparse if their median step is this many times the smallest. Sparse values rarely repeat by chance. */
 const MIN_SPARSE_RATIO = 10
-/** A numbering from 0 or 1 must have more values than this, or it could be a percentage. */
+/** Consecutive integers from 0 or 1 look like IDs only if there are more than this many. Fewer may be percentages. */
 const MAX_SCALE_VALUES = 101
 const COMPACT_DATE = /^(?:19|20)\d\d(?:0[1-9]|1[0-2])[0-3]\d$/
 
@@ -80,14 +83,17 @@ export function findIdentifiers(columns: readonly RowProfile[], isOneTable: bool
   })
 }
 
-/** Whether a column with repeats is an ID. One named like `year` or `age` needs more than differing between nodes. */
+/**
+ * Whether a column with repeated values is an ID. One sign is that the nodes share almost no values (`isApart`). That
+ * sign does not count for a column named like a quantity, such as `year` or `age`.
+ */
 function showsIdentity({ column, units, attributes, isApart }: Identifier, isEvident: boolean): boolean {
   const isMany = units >= MIN_SHARED_UNITS * column.cells.length
   if (isMany && (attributes > 0 || isNamedLikeSubject(column.name))) return true
   return !QUANTITY.test(toPlain(column.name)) && (isApart || (isMany && isEvident))
 }
 
-/** `firstRows` has the first row of each value on each node, in the order of the values. */
+/** Groups the rows by the column's value. `firstRows` has each value's first row on each node, sorted by value. */
 function indexRows({ cells, missing, isNumeric }: RowProfile) {
   const nodes = cells.map((first) => Map.groupBy(first.keys(), (row) => first[row] ?? ''))
   const texts = [...new Set(nodes.flatMap((own) => [...own.keys()])).difference(missing)]
@@ -114,7 +120,7 @@ function indexRows({ cells, missing, isNumeric }: RowProfile) {
   }
 }
 
-/** Judges values by their form. `isCode`: they look like IDs. `isEvident`: no measurement would repeat such values. */
+/** `isCode` is true if the values look like IDs. `isEvident` is true if they are also unlikely to repeat by chance. */
 function describeForm(
   column: RowProfile,
   values: readonly string[],
@@ -153,8 +159,8 @@ export function staysEqual({ cells, missing }: RowProfile, repeats: readonly Rep
 }
 
 /**
- * Whether the column returns to earlier values when the rows are sorted by the supposed ID, as a real attribute does.
- * If it does not, the "ID" may be a quantity such as the age, and the column its age group.
+ * Whether the column's values go back and forth when the rows are sorted by the supposed ID, as a real attribute's do.
+ * If they do not, the supposed ID may be a quantity such as the age, and the column may be the age group.
  */
 function variesFreely(
   { cells, missing }: RowProfile,

@@ -24,7 +24,7 @@ const CLAMPED = note(
   },
 )
 
-/** Takes the place of `proposeTraining`. Throws if no guarantee can cover the campaign. */
+/** Proposes training with differential privacy, instead of `proposeTraining`. Throws if no guarantee is possible. */
 export function withGuarantee(proposal: Proposal, choice: ModelChoice, epsilon: number): Proposal {
   checkCoverable(toDraft(proposal), choice)
   return extend(
@@ -57,8 +57,8 @@ function checkCoverable({ task, model, dataset }: Draft, choice: ModelChoice): v
 }
 
 /**
- * Sets the input columns again to drop their comments, which reveal exact counts of missing cells. For a built-in
- * model, all columns get a fill value, which hides which ones have gaps and keeps rows with an unknown category.
+ * Hides which input columns have missing cells. Setting the columns again drops their comments, which count those
+ * cells. For a built-in model, every column also gets a fill value, which keeps rows with an unknown category too.
  */
 function hideGaps({ model: { inputs = [] } }: Draft, choice: ModelChoice): Decision[] {
   const fill = (column: ColumnFields): ColumnFields => (choice === 'file' ? column : withFillValue(column))

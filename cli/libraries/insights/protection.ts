@@ -28,7 +28,10 @@ export function describeProtection(
   ].filter((part) => part !== undefined)
 }
 
-/** Finds the campaign's unconfirmed charge. After a restore from a backup, it is under the old UID, `observedUid`. */
+/**
+ * Finds the budget's entry for the campaign if it charges more rounds than are known to have run. After a restore from
+ * a backup, the entry has the campaign's old UID, `observedUid`.
+ */
 export const findUnconfirmedEntry = (
   { metadata, status }: Campaign,
   { account }: Budget,

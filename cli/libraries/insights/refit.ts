@@ -37,11 +37,11 @@ export function buildRefitSpec(
       holdoutFraction: REFIT_HOLDOUT,
       // Holding out even one whole group could cost a node a large part of its samples, so use Tail instead.
       split: split === 'Groups' ? 'Tail' : split,
-      // `until` is dropped, so list its metric here. A test set can then compare the refit with the first model.
+      // The refit does not stop early, but still measures the metric of `until`, for comparison with the first model.
       ...(ofUntil && ofUntil !== 'loss' && { metrics: [...new Set([ofUntil, ...(metrics ?? [])])] }),
     },
     ...(evaluators && { evaluators: scoring }),
-    // Keep `until` for mustImprove, which compares its metric. A patience of all rounds never stops early.
+    // `mustImprove` compares the metric of `until`, so keep `until`. With this patience, the refit never stops early.
     ...(evaluators?.mustImprove && until && { until: { metric: until.metric, patience: rounds } }),
     publish: spec.publish === 'Never' ? 'Never' : 'OnCompletion',
   }

@@ -36,7 +36,7 @@ export interface SimulationOptions extends Pick<
   readonly pool: TrainerPoolOptions
   /** Whether a brief simulation uses only one of the pool's threads. */
   readonly savesThreads?: boolean
-  /** Whether a refit follows each completed campaign. It needs `buildsModel`. */
+  /** Whether a refit follows each completed campaign. A refit also requires `buildsModel` to be set. */
   readonly refits?: boolean | undefined
   /** `folder` receives the compiler's output. */
   readonly startCompiler: (folder: string) => ModelCompiler
@@ -199,7 +199,7 @@ class TrainerPoolCache {
       const pool = new TrainerPool(this.#choosePool(data), data, test?.table)
       this.#last = { dataset, data, test, pool }
     } else if (round.spec.evaluation.holdoutFraction > this.#holdout) {
-      // A thread's Tail split never moves back in time, so holding out more samples than before needs new threads.
+      // A thread never holds out rows that an earlier Tail split used to train, so a larger holdout needs new threads.
       const { data, test, pool } = this.#last
       await pool.close()
       this.#last = { dataset, data, test, pool: new TrainerPool(this.#choosePool(data), data, test?.table) }

@@ -33,7 +33,7 @@ export interface GateOptions {
 }
 
 const POLL_MS = 1_000
-/** The pause between progress lines doubles from `first` to `longest`, because the counts change with every reading. */
+/** The pause between progress lines doubles from `first` to `longest`, so that a long wait prints few lines. */
 const PRINT_MS = { first: 10_000, longest: 120_000 }
 /** How long a quorum waits for the other nodes. */
 const STRAGGLER_MS = 30_000

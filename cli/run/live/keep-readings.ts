@@ -22,7 +22,7 @@ const INTERVAL_MS = 600_000
 const ALL_PAGES = 2 ** 30
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 
-/** Saves the readings periodically, on disposal and before a signal ends the process. A failure keeps the old file. */
+/** Saves the readings periodically, on disposal and before exiting on a signal. A failed save keeps the old file. */
 export function keepReadings(stores: readonly Store[], print: (line: string) => void): AsyncDisposable {
   const queue = new SerialQueue()
   const saveAll = async (isLast: boolean): Promise<void> => {
@@ -53,7 +53,7 @@ export function keepReadings(stores: readonly Store[], print: (line: string) => 
   const stopListening = (): void => {
     for (const name of SIGNALS) process.off(name, onSignal)
   }
-  // Run before the run's own `once` listener, so that `onSignal` still counts that listener on the first signal.
+  // Prepend, so that on the first signal `onSignal` runs while the run's `once` listener is still registered.
   for (const name of SIGNALS) process.prependListener(name, onSignal)
   return { [Symbol.asyncDispose]: saveLast }
 }

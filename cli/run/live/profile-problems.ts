@@ -55,7 +55,7 @@ export function showProfileProblems(
   }
 }
 
-/** Tracks the collectors' last counts, which vanish on disconnect. The returned function stops and prints them. */
+/** Remembers each collector's counts, as the status drops them on disconnect. The returned function prints them. */
 export function keepProfileCounts(profiles: Caches['profiles'], print: (line: string) => void): () => void {
   const lines = new Map<string, string>()
   const unsubscribe = profiles.subscribe(({ object: { metadata, status } }) => {

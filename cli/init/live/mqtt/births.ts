@@ -1,5 +1,6 @@
-// Finds Sparkplug B senders whose birth message is missing. Only that message maps aliases to names and has the values
-// that never change. An edge node sends it on connecting, so one that is already running must be asked for it.
+// Finds Sparkplug B senders whose birth message was missed. Only a birth message maps aliases to names and has the
+// values that never change. An edge node sends it on connecting, so a node that is already connected needs a rebirth
+// request.
 import { decodePayload } from '#edge-agent/collector/payloads/sparkplug-protobuf.ts'
 import {
   isSparkplugTopic,

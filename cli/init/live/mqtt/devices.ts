@@ -109,7 +109,10 @@ function separate(
   }
 }
 
-/** Whether the values of `key` send mostly the same numeric fields, as devices do but quantities (`power`) do not. */
+/**
+ * Whether the values of `key` seem to be devices. Devices send mostly the same numeric fields, whereas quantities such
+ * as `power` each have their own.
+ */
 function sharesFields(key: Key, { readings, paths }: Traffic, propertyLevel = -1): boolean {
   if (new Set(readings.map(key)).size === 1) return true
   const owners = new Map<string, Set<unknown>>()
@@ -122,7 +125,7 @@ function sharesFields(key: Key, { readings, paths }: Traffic, propertyLevel = -1
   return 2 * [...owners.values()].filter(({ size }) => size > 1).length >= owners.size
 }
 
-/** Whether Influx measurement names are kinds of readings, not machines. They are if a tag varies within one. */
+/** Whether Influx measurement names are kinds of readings, not machines. True if a tag varies within a measurement. */
 function areMeasurementsKinds({ context }: Traffic): boolean {
   return [...context].some(([path, all]) => {
     const lines = path.startsWith('tags.') ? all.filter(({ reading }) => isInflux(reading.entry)) : []

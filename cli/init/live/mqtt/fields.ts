@@ -18,7 +18,7 @@ export interface Observation {
   readonly path: string
   /** The topic level or path that the value comes from, without selectors such as `[line=a]`. */
   readonly source: string
-  /** The values in those selectors, such as `a`. */
+  /** The values in the path's selectors, such as `a` for `[line=a]`. */
   readonly series: readonly string[]
   /** The level of the topic that names the property. */
   readonly level: string | undefined
@@ -39,7 +39,7 @@ export interface Proposed {
 
 /** A value is held for this many of its longest pauses. */
 const HELD_PAUSES = 3
-/** The values per device that are needed to detect a counter. Fewer may rise by chance. */
+/** Detecting a counter takes this many values from each device. Fewer values may rise by chance. */
 const MIN_COUNTED = 5
 const RARE_SECONDS = 3600
 const DAY_SECONDS = 86_400
@@ -74,7 +74,7 @@ export function proposeFields(
   const total = new Set(observations.map(({ reading }) => reading)).size
   const pauses = usable.map(({ all }) => listPauses(all))
   const intervals = pauses.map((own) => getQuantile(own))
-  // Sparkplug B sends a value only when it changes, so measure the rate over all of a device's messages.
+  // Sparkplug B sends a field only when it changes, so use the pauses between a device's messages, not those per field.
   const usual = isLasting(observations) ? listPauses(observations) : intervals.filter(Number.isFinite)
   const usualSeconds = Math.round(getQuantile(usual) / 1000)
   // One rare field, such as a firmware version, is no reason for steps.
@@ -120,7 +120,7 @@ export function proposeFields(
 const isLasting = (all: readonly Observation[]): boolean =>
   all.every(({ reading }) => isSparkplugTopic(reading.message.topic))
 
-/** Whether the field is a counter. This looks at messages, because rows average or repeat their values. */
+/** Whether the field is a counter. It checks the raw messages, because stored rows may average or repeat values. */
 function isCount(all: readonly Observation[]): boolean {
   return [...Map.groupBy(all, ({ device }) => device).values()].every((own) => {
     const numbers = own.map(({ value }) => toStoredNumber(value) ?? NaN)

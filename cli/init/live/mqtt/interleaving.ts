@@ -25,7 +25,7 @@ export interface Pattern {
   readonly isRegular: boolean
   /** Whether all readings together come at a steady rate. */
   readonly hasOneRhythm: boolean
-  /** Whether some measurement is much smoother within each value of the field than from one reading to the next. */
+  /** Whether some measurement changes much less between readings with the same field value than across field values. */
   readonly separatesValues: boolean
 }
 
@@ -39,19 +39,19 @@ const MIN_REPEATS = 3
 const SURE_REPEATS = 10
 /** The share of readings that must fit a pattern. The rest allows for lost and delayed messages. */
 const NEARLY_ALL = 0.8
-/** A clock is much coarser than another if its pauses are this many times as long. */
+/** Timestamps are too coarse to use if their usual pause is over this many times the pause between arrivals. */
 const COARSER = 4
 /** Pauses are steady if they differ by less than this factor. A skipped reading would double a pause. */
 const STEADY = 1.5
 /** The field counts as changing often if it changes in this share of the readings. */
 const OFTEN = 0.25
 /**
- * Measurements that are constant for each value of the field show separate series only if they make up this share of
- * all. A few may just restate the field, as a frequency restates a radio channel.
+ * A measurement may be constant for each value of the field, as the frequency is for each radio channel. That is
+ * evidence of separate series only if at least this share of the changing measurements depend on the field.
  */
 const MANY = 0.25
 
-/** Sorts readings by their timestamps, or by arrival if those are much coarser. `order` has the sorted indexes. */
+/** Sorts readings by timestamp, or by arrival time if the timestamps are too coarse. `order` has the sorted indexes. */
 export function groupIntoInstants(
   clocks: readonly (readonly [ownMs: number, arrivedMs: number])[],
 ): Timing & { order: number[] } {
@@ -110,7 +110,7 @@ export function judgeField(
 const isSteady = (pauses: readonly number[], usual = pauses): boolean =>
   getQuantile(pauses, NEARLY_ALL) < STEADY * getQuantile(usual, 1 - NEARLY_ALL)
 
-/** Detects a steady rate. `common` and `second` index the readings with the field's two most frequent values. */
+/** Detects a steady rate. `common` lists the readings with the field's most frequent value, `second` with the next. */
 function findRhythm(
   common: readonly number[],
   second: readonly number[],

@@ -72,7 +72,7 @@ export function proposeForMessages(
     const sure = draft.mixes.filter(({ isSure }) => isSure)
     const separation = separate(sure, draft, source.survey, request)
     const next = separation && draftSensor(source, request, separation)
-    // Stop if the refined sensor stores no rows. It would mix no series, but it would be useless.
+    // Reject a refined sensor that stores no rows. Such a sensor mixes no series, but is useless.
     if (!next || (hasRows(draft) && !hasRows(next))) break
     draft = next
   }
@@ -92,7 +92,7 @@ function draftSensor(
 ): Draft {
   const { clock, quality } = survey
   const { timestamp } = clock
-  // A message that is a list needs `batch: .` once selectors are used, or the collector reads it as one reading.
+  // With selectors, a message that is a list needs `batch: .`. Otherwise, the collector reads the list as one reading.
   const isList =
     separation.splits.size > 0 && survey.readings.some(({ entry }) => Array.isArray(entry.envelope))
   const batch = survey.batch ?? (isList ? '.' : undefined)
@@ -159,7 +159,7 @@ function selectProperties(
   ignore: readonly string[],
 ): (path: string, level: string | undefined) => boolean {
   const keys = new Set([device, ...[...splits.values()].flat()])
-  // Keep the device, series and quality fields that `--ignore` names, so that the option still finds its column.
+  // Device, series and quality fields normally get no column. Keep those in `--ignore`, which must find its column.
   const ignored = [...keys, ...quality.paths].filter((path) =>
     ignore.some((text) => namesPath(text, path ?? '')),
   )
@@ -180,7 +180,7 @@ function checkFields(
     throw new Error(`--label ${label}: init has not heard it; ${formatRemarks([unborn], 'warning').join()}`)
 }
 
-/** Returns the label, or all inputs, if only bad values arrived for them, as when the machine is off. */
+/** Names the label if no label value was stored, and the inputs if no input was, as when the machine is off. */
 function listStarved(
   fields: ProposedSensor['fields'],
   values: readonly ReplayedValue[],
@@ -289,7 +289,7 @@ function replay(
     intake.closeDueSteps(Infinity)
     return intake.skipped
   })
-  // Omit unknownAlias: a real collector would request the missing births, and `surveyMessages` reports these already.
+  // Do not count unknown aliases. `surveyMessages` reports them, and a real collector would request a rebirth.
   return { rows, values, skipped: sumSkipped(skipped.map(({ unknownAlias: _early, ...others }) => others)) }
 }
 

@@ -43,7 +43,7 @@ const SHORT_NAME = /^qv?$/i
 const VALUE_PATH = new RegExp(`^(.*\\.|)(?:${VALUE_KEYS.join('|')})(?:\\.Body)?(?:\\.\\d+)?$`)
 /** Fields that identify a message as OPC UA, because only its DataValue and DataSetMessage have them. */
 const UA_FIELD = /(?:^|\.)(?:(?:Source|Server)Timestamp|DataSetWriter(?:Id|Name))$/
-/** The lowest good OPC UA status code other than 0. This bit says that the lower bits hold details. */
+/** The lowest good OPC UA status code other than 0. It is the bit that marks a code's lower bits as details. */
 const UA_DETAIL = 0x400
 /** The most entries in a sensor's `quality.good`, and the longest entry. */
 const MAX_GOOD = { flags: 16, length: 64 }
@@ -77,7 +77,7 @@ export function findQuality(
     [...context.keys()].some((path) => UA_FIELD.test(path)) ||
     context.get('MessageType')?.[0]?.value === 'ua-data'
   const isAssumed = !chosen && isUa && !excluded.some((name) => UA_STATUS.test(name ?? ''))
-  // If StatusCode is an ordinary variable here, use Status, or the collector would read the variable as a flag.
+  // If these messages use `StatusCode` for something else, name `Status`, so that `StatusCode` is not read as a flag.
   const field = candidates.some(({ name }) => name === 'StatusCode') ? 'Status' : 'StatusCode'
   const listPaths = (all: readonly Candidate[]): string[] =>
     all.flatMap((each) => each.places.map(({ path }) => path))
@@ -114,7 +114,7 @@ function judge(name: string, places: readonly Place[]): Candidate {
   const { good, others, areKnown } = rate(name, [...new Set(texts)], isBesideValue)
   const isOther = new Set(others)
   const bad = texts.filter((text) => isOther.has(text)).length
-  // The collector treats any object as a bad flag. If good flags are objects too, point it at a member such as Code.
+  // The collector treats any object as a bad flag. If good flags are objects too, read a member such as `Code` instead.
   const isInside =
     UA_STATUS.test(name) &&
     ((part !== undefined && good.length > 0) || places.some((place) => place.texts.includes('')))
@@ -140,7 +140,7 @@ function judge(name: string, places: readonly Place[]): Candidate {
   }
 }
 
-/** Rates the flags. Good OPC UA codes do not reveal their protocol, so a bad code is added to `rateFlags` as a hint. */
+/** Rates the flags. `rateFlags` recognizes OPC UA only by a code that is not good, so one is added temporarily. */
 function rate(name: string, texts: readonly string[], isBesideValue: boolean): ReturnType<typeof rateFlags> {
   const isUa = texts.every(
     (text) => text.endsWith('(0x0)') || (UA_STATUS.test(name) && (text === '0' || Number(text) >= UA_DETAIL)),
@@ -172,7 +172,7 @@ function judgeBeside(name: string, { areKnown, kept, bad }: Evidence): Candidate
   return kept > bad ? 'likely' : 'doubt'
 }
 
-/** Judges a field that is not next to a value. It needs more evidence, as it may be a product's quality or a state. */
+/** Judges a field with no measured value beside it. This is stricter, as it may be a product's quality or a state. */
 function judgeAlone(name: string, { hasGood, others, areKnown, kept, bad }: Evidence): Candidate['verdict'] {
   if (!areKnown) return 'none'
   const isUa = others.some(

@@ -23,7 +23,7 @@ export interface Recording {
 const TIMEOUT_MS = 10_000
 const MAX_RECORDED = { bytes: 16 * 1024 ** 2, messages: 50_000 }
 
-/** Asks each Sparkplug edge node for a rebirth at most once, because all subscribers get the burst that follows. */
+/** Asks each Sparkplug edge node for a rebirth at most once, because its birth messages go to all subscribers. */
 class RebirthRequester {
   readonly topics = new Set<string>()
   readonly #births = new BirthTracker()

@@ -12,7 +12,7 @@ import type { Mix } from './series.ts'
 import type { Survey } from './survey.ts'
 
 export interface Separation {
-  /** The fields that were tried as the device. The last one applies. */
+  /** The fields that have been tried for identifying the device. The sensor uses the last one. */
   readonly devices: readonly string[]
   /** Maps a property's source path to the fields that split it. Each value of those fields gets its own property. */
   readonly splits: ReadonlyMap<string, readonly string[]>
@@ -44,7 +44,7 @@ export function selectSeries(
     : undefined
 }
 
-/** Returns the next separation to try, which resolves one of the mixes, or undefined if none can be resolved. */
+/** Returns the next separation to try, which splits up one of the mixed series in `mixes`, or undefined if none can. */
 export function separate(
   mixes: readonly Mix[],
   attempt: Attempt,
@@ -77,7 +77,7 @@ export function separate(
     return { ...UNSEPARATED, devices: [...separation.devices, device.key], remarks: [remark] }
   }
   const others = mixes.filter((mix) => !hasLabel(mix))
-  // The field's values become part of property names, so prefer a measurement's name, and then the shortest text.
+  // The chosen field's values go into property names. Prefer a field of measurement names, then the shortest texts.
   const rank = ({ kind, texts }: Mix): number =>
     kind === 'name' ? 0 : kind === 'integer' ? MAX_PATH_LENGTH : ([...texts][0]?.length ?? 0)
   const split = others.toSorted((one, other) => rank(one) - rank(other)).find((mix) => canSplit(mix, attempt))

@@ -43,11 +43,11 @@ export interface SeriesOptions {
 type Track = readonly ReplayedValue[]
 type Found = Omit<Mix, 'places' | 'texts'> & { readonly texts: readonly string[] }
 
-/** Names that suggest a state. A cycle of states looks like machines that take turns, so these need more evidence. */
+/** Field names that suggest a state. They need more evidence, as a cycle of states looks like several machines. */
 const STATE_NAME = /(?:state|status|mode|phase|step|event)$/i
 const SELECTORS = /^(?:\[[^\]]*\]\.)+/
 
-/** Finds mixed series. `collisions` names further properties that seem mixed, although no field separates them. */
+/** Finds mixed series. `collisions` names properties that seem mixed, but whose series no field tells apart. */
 export function findMixes(
   values: readonly ReplayedValue[],
   options: SeriesOptions,
@@ -81,8 +81,9 @@ export function findMixes(
 }
 
 /**
- * Whether a track seems to mix series: one message has different values for the same time, or values arrive in bursts
- * in which each position follows a curve of its own.
+ * Whether a track seems to mix series. One sign is a message with different values for the same time. The other is
+ * values that arrive in bursts, where the first values of all bursts form one curve, the second values another, and so
+ * on.
  */
 function collides(track: Track): boolean {
   const differs = (one: ReplayedValue, other: ReplayedValue | undefined): boolean =>
@@ -162,7 +163,7 @@ function compareFields(
       timing,
       columns.flatMap(({ path, numbers }) => (numbers && path !== key ? [numbers] : [])),
     )
-    // A field cannot separate the series of its own property, unless several of its values arrive at the same time.
+    // If the field is the only property, it separates series only if several of its values arrive at the same time.
     if (columns.every(({ path }) => path === key) && pattern.timing !== 'simultaneous') return []
     const isState = STATE_NAME.test(key) || distinct.every((text) => SWITCH_WORDS.has(text.toLowerCase()))
     const isSure = decide(pattern, kind, isState)
@@ -193,10 +194,10 @@ function decide(pattern: Pattern, kind: KeyKind, isStateName: boolean): boolean 
   return kind === 'tag' ? timing !== 'successive' : decideText(pattern)
 }
 
-/** Like `decide`, for numbers. Only integers can give true, because a fraction may be a slowly changing measurement. */
+/** Like `decide`, for numeric fields. It returns true only for integers, as a decimal may be a slow measurement. */
 function decideNumber(pattern: Pattern, kind: KeyKind): boolean | undefined {
   const { timing, isRegular, hasOneRhythm } = pattern
-  // A number that changes at random is a key only if the messages are irregular too. One sender's would be steady.
+  // A number that changes irregularly may identify senders only if the messages are irregular too, unlike one sender's.
   const mayBeKey = isRegular || (timing === 'irregular' && !hasOneRhythm)
   return mayBeKey && pattern.separatesValues ? kind === 'integer' && timing === 'simultaneous' : undefined
 }

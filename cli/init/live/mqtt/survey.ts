@@ -14,7 +14,7 @@ import type { Recording } from './record.ts'
 import { type Clock, findClock, groupByPath, type Values } from './roles.ts'
 
 export interface Survey extends Omit<Traffic, 'group' | 'label'> {
-  /** Unlike `readings`, this includes those without a number and those whose topic does not match `expanded`. */
+  /** All readings. `readings` omits those without a number, and those whose topic does not match `expanded`. */
   readonly all: readonly DecodedReading[]
   /** The topic's levels. Except in Sparkplug B, a trailing # is expanded to single levels. */
   readonly expanded: readonly string[]

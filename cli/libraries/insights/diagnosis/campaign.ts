@@ -75,7 +75,7 @@ export function diagnoseCampaign(campaign: Campaign, context: Context, successor
   const warnings = listConditionProblems(campaign).filter(({ type }) => !STATE_TYPES.includes(type))
   const isCurrent = outcome.type === 'Complete' && !isSuperseded && !isOld
   const symptoms = [
-    // Old warnings become Info. EditIgnored does not, because the edit may be recent although the campaign is old.
+    // Downgrade outdated warnings to Info, except EditIgnored: even an old campaign may have been edited recently.
     ...[...warnings, ...doubts].map((each) =>
       isCurrent || each.reason === 'EditIgnored' ? each : withSeverity(each, 'Info'),
     ),

@@ -1,4 +1,4 @@
-// Reports how many cases of a rare class a model finds, and its false alarms, which a good score can hide. Pure.
+// Reports a model's detections and false alarms for a rare class, because a good overall score can hide both. Pure.
 import { sum, sumBy } from '#util/sum.ts'
 import type { Explanation } from './explanation.ts'
 import { SAMPLES } from './format.ts'
@@ -21,7 +21,7 @@ export function findAlarms(confusion: Explanation['confusion'] = []): Alarms | u
   }
 }
 
-/** Uses the campaign's own counts, or else the test set's. Under `privacy`, only the latter exist. */
+/** Uses the counts on held-out samples, or else on the test set. A campaign with `privacy` has only the latter. */
 export function describeAlarms(verdict: ShownVerdict): string[] {
   const { alarms: own, explanation, scoredOn, seeds, weights } = verdict
   const counts = own ?? findAlarms(explanation?.confusion)

@@ -91,7 +91,7 @@ function nameBaseline(verdict: ShownVerdict, { baseline }: Scores): string {
   return `the baseline (${describeBaseline(verdict)}, ${formatScore(verdict, baseline)})`
 }
 
-/** Puts the nodes' own data first. A test set has other nodes' cases too, so it favors the federated model. */
+/** Reports the nodes' own data before the test set, which mixes all nodes' cases and so favors the federated model. */
 function describeComparison(verdict: ShownVerdict): string[] {
   const { scoredOn, overall, own } = verdict
   if (scoredOn !== 'TestSet') return [describeOwnData(verdict, overall)]
@@ -107,8 +107,9 @@ function describeScores(verdict: ShownVerdict, { federated, alone }: Scores): st
 }
 
 /**
- * Says whether federating helped on the nodes' own data. If the model does not beat the baseline, that comes first. The
- * overall scores come before the nodes that are exceptions, so that nobody reads them as the scores of those nodes.
+ * Says whether federating helped on the nodes' own data. It begins with a warning if the model does not beat the
+ * baseline. It gives the overall scores before it names nodes that are exceptions, so that the scores do not seem to be
+ * theirs.
  */
 function describeOwnData(verdict: ShownVerdict, pooled: Scores): string {
   const effect = findEffect(pooled.overAlone, verdict) ?? 'Unknown'
@@ -131,7 +132,7 @@ function listExceptions(verdict: ShownVerdict, overall?: Effect): string {
     .join(' and ')
 }
 
-/** For a verdict without pooled scores. Release 0.5.0 stored only scores per node, and `privacy` stores neither. */
+/** For a verdict without scores over all nodes together. Release 0.5.0 has only scores per node, and `privacy` none. */
 function describeUnpooled(verdict: ShownVerdict): string {
   if (!hasOwnScores(verdict))
     return "these results do not show whether federating helped on the nodes' own data"
@@ -146,7 +147,7 @@ function describeTestSet(verdict: ShownVerdict): string {
   return `on the test set, which can include conditions that a node never saw, the federated model is ${warning}${effect} a node's own: ${describeScores(verdict, overall)}${describeMean(verdict)}`
 }
 
-/** Counts the nodes in the pooled scores: those that trained alone and held out enough samples. Undefined if all. */
+/** Counts the nodes that trained alone and held out enough samples to be compared. Undefined if all nodes did. */
 function countCompared(verdict: ShownVerdict): Coverage {
   const { scoredOn, nodes, omittedNodes = 0 } = verdict
   const compared = nodes.filter(

@@ -180,7 +180,7 @@ function describeHeldOut({ heldOut }: ShownVerdict): string | undefined {
     return `Only ${share} are held out, so scores on them can be far off. Judge a refit by its first campaign, or by a test set.`
   if (!heldOut.isNewest) return undefined
   const newest = `the newest ${share} (without times, the last), which were held out`
-  // "Up to", because a Rows guarantee holds out a fixed number of samples, which is a smaller share of a large node.
+  // The text says "up to" because a Rows guarantee holds out a fixed number of samples, a smaller share on large nodes.
   if (!heldOut.canRefit) return `The model has not learned up to ${newest}.`
   return `The model has not learned ${newest}. Next: train on them too, with \`tributary simulate --refit\` or \`tributary refit\`.`
 }

@@ -54,8 +54,9 @@ export function summarizeContext(
 }
 
 /**
- * Says which samples the model never trained on. Returns undefined for a retraining, which trains on the newest samples
- * too, and if only the campaign's record is left, which does not say whether it was a retraining.
+ * Describes the held-out samples, which the model never trained on. Returns undefined for a campaign that
+ * `spec.retraining` created, because it also trains on the newest samples. Also returns undefined if the campaign was
+ * deleted, because its stored record does not say whether it was such a retraining.
  */
 function summarizeSplit({ campaign }: CampaignSource): FederationVerdict['heldOut'] {
   if (campaign?.status?.phase !== 'Completed') return undefined
@@ -69,7 +70,7 @@ function summarizeSplit({ campaign }: CampaignSource): FederationVerdict['heldOu
   }
 }
 
-/** Empty without evaluators. */
+/** Returns what the campaign's evaluators decided, or an empty object if it has no evaluators. */
 export function summarizeEvaluators(source: CampaignSource): Pick<FederationVerdict, 'evaluators'> {
   const { evaluators } = getSpec(source)
   if (!evaluators) return {}

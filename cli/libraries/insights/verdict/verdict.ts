@@ -57,7 +57,7 @@ const Seeds = z.object({
 })
 export type Seeds = z.output<typeof Seeds>
 
-/** For the rarest class: its true `cases`, the `alarms` that predict it, and the correct alarms in `found`. */
+/** Counts for the rarest class: `cases` belong to it, `alarms` were predicted as it, and `found` are both. */
 const Alarms = z.object({ name: z.string(), cases: count, alarms: count, found: count })
 export type Alarms = z.output<typeof Alarms>
 
@@ -97,7 +97,7 @@ export const FederationVerdict = z.object({
   /** The nodes behind a result that the campaign itself measured, unless they are all. */
   coverage: Coverage,
   overall: Scores,
-  /** The scores on all nodes' held-out samples together. Set only if `overall` is on the test set instead. */
+  /** The scores on all nodes' held-out samples together. Set only if `overall` has the scores on the test set. */
   own: Scores.optional(),
   /** Set if a class is rare among the campaign's held-out samples. */
   alarms: Alarms.optional(),

@@ -51,7 +51,7 @@ class SimulatedStore extends SessionStore {
 
   override save(session: Session): Promise<void> {
     const { round } = session.update
-    // Derive the rounding seed, so that runs repeat exactly. The other secrets only make masks, which cancel out.
+    // Make the rounding seed deterministic, so that runs repeat exactly. The other secrets do not affect the result.
     const roundingSeed = this.#parts.secrets.derive('rounding', this.#parts.node, round).toString('base64url')
     this.#record = {
       unmaskedRound: Math.max(this.#record.unmaskedRound, session.survivors ? round : 0),

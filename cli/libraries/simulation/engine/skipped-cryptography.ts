@@ -5,12 +5,12 @@ import type { Cryptography } from '#federation/privacy/masking/cryptography.ts'
 import { generateSecret } from '#federation/privacy/masking/keys.ts'
 
 const SIGNATURE = Buffer.alloc(64).toString('base64url')
-/** A placeholder as long as two real secret shares, because the protocol cuts it in half to reveal one. */
+/** A placeholder with the length of two real secret shares. The protocol splits it and reveals only one half. */
 const SHARE = Buffer.alloc(66).toString('base64url')
 
 export const SKIPPED_CRYPTOGRAPHY: Cryptography = {
   createKeys: () => {
-    // The key must still be unique, because the hub rejects one that it has seen in another group of the round.
+    // Even a fake key must be unique, because the hub rejects a key that it has seen in another group of the round.
     const key = generateSecret()
     return {
       secrets: { exchangeSecret: key, maskSecret: key, seed: key, roundingSeed: key },
@@ -25,6 +25,6 @@ export const SKIPPED_CRYPTOGRAPHY: Cryptography = {
   },
   openShares: ({ node }, own, sealed) => [{ node, share: own }, ...sealed],
   getMemberMasks: () => [],
-  // There are no masks to remove. This never needs to fail, because the hub calls it only with enough shares.
+  // There are no masks to remove. The real function's check for enough shares is not needed, as the hub checks first.
   recoverMasks: () => Promise.resolve([]),
 }

@@ -20,7 +20,7 @@ export interface Sign {
 /** The columns of a node are judged by this many rows, and leaks by this many of all nodes. */
 const MAX_ROWS = 2000
 const MIN_ROWS = 20
-/** Time and memory grow with the cells, so a table with more than 25 columns is judged by fewer rows. */
+/** Limits rows times columns, to bound time and memory. With over 25 columns, fewer than MAX_ROWS rows are examined. */
 const MAX_CELLS = 50_000
 /** Even a wide table gets this many rows, so that a placeholder such as -999 in 1 % of them is still found. */
 const MIN_WIDE_ROWS = 500
@@ -68,7 +68,7 @@ export class Signs {
       )
   }
 
-  /** Returns a note if fewer rows were examined because the table is wide. It is not a sign of wrong data. */
+  /** Returns a note if fewer rows were examined because the table is wide. This is not a problem with the data. */
   listNotes(): string[] {
     return this.#limitNote === undefined ? [] : [this.#limitNote]
   }
@@ -156,7 +156,7 @@ export class Signs {
   }
 }
 
-/** Leaves out missing values. `from` and `filter` of a typed array are several times slower than this loop. */
+/** Returns the sorted values without missing ones. A typed array's `from` and `filter` are several times slower. */
 function sortValues(rows: Uint32Array, get: Column['get']): Float32Array {
   const values = new Float32Array(rows.length)
   let count = 0

@@ -41,7 +41,7 @@ export function findMarkers(sorted: Float32Array): number[] {
   })
 }
 
-/** Drops every copy of `end`, the lowest or highest value. It returns a view, because it runs for every column. */
+/** Drops all values equal to `end`, the lowest or highest value. For speed, it returns a view instead of a copy. */
 function withoutEnd(sorted: Float32Array, end: number): Float32Array {
   return end === sorted[0]
     ? sorted.subarray(sorted.lastIndexOf(end) + 1)

@@ -152,7 +152,7 @@ export class AloneTrainer {
     const { files, test, spec, measuredWeights } = this.#settings
     const model = await readFile(files.model)
     const engine = await ENGINES[getCampaignType(spec).name as ComparedType](this.#settings, model)
-    // Add the class weights as the published version has them, so that probabilities match `tributary predict`.
+    // Add the same class weights as in the published version, so that probabilities match `tributary predict`.
     const base = descriptionIn(model)
     const training = {
       trained: engine.classWeights,

@@ -9,7 +9,7 @@ import type { AloneEngine, AloneRound, Learner } from './alone-engine.ts'
 import { listSubsets } from './jackknife.ts'
 import { evaluateSamples, type EvaluationContext, type ScoredSamples } from './scored-samples.ts'
 
-/** The folds for cross-validating the choice of the best round. More would use a few more samples, but cost time. */
+/** The number of folds for cross-validating the choice of the best round. More would gain little and cost time. */
 const FOLDS = 4
 
 interface AlonePlan extends Pick<AloneEngine, 'patience'> {
@@ -21,7 +21,7 @@ interface AlonePlan extends Pick<AloneEngine, 'patience'> {
 
 interface Trained {
   readonly parameters: Float32Array
-  /** Returns the model for scoring a block of held-out samples: the best round as judged without that block's fold. */
+  /** Returns the model to score on a block of held-out samples: that of the round that was best on the other folds. */
   readonly byBlock: (block: number) => Float32Array
   readonly warnings: string[]
   /** The number of rounds that the node trained. */

@@ -77,7 +77,7 @@ export async function findCoefficients(
   }
 }
 
-/** Undoes the shift that class weights cause in the intercepts. A lone intercept is the second class's log-odds. */
+/** Removes the effect of class weights from the intercepts. A single intercept is the log-odds of the second class. */
 function removeClassWeights(intercepts: readonly number[], weights: readonly number[] = []): number[] {
   const [first = 1, second = 1] = weights
   const factors = intercepts.length === 1 ? [second / first] : weights

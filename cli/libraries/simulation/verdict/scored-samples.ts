@@ -124,8 +124,9 @@ export async function openTestSet(
 }
 
 /**
- * Returns the groups and time spans that make samples correlated, for the confidence intervals. Rows without times that
- * are split at random have no meaningful order, so their spans would only widen the intervals.
+ * Returns the groups and time spans that make samples correlated, for the confidence intervals. It omits the spans if
+ * the rows have no times and are split at random. Their order then means nothing, and spans would only widen the
+ * intervals.
  */
 function findDependence(
   { rows, groups, spans, splitsGroups, isUntimed }: SampleTable,

@@ -56,7 +56,7 @@ export function findEvaluation({ campaign, record, curve }: CampaignPage): Evalu
   }
 }
 
-/** The verdict's metric comes first, or else the campaign's main one. */
+/** Lists the metric names. The verdict's metric is first or, failing that, the campaign's main metric. */
 export function listMetricNames({ curve, row, verdict }: CampaignPage): string[] {
   const names = new Set(
     [{ metrics: curve.initial ?? {} }, ...curve.points].flatMap(listRoundMetrics).map(toPlainMetric),
