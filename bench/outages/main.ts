@@ -1,5 +1,5 @@
 /*
- * Measures what completion.offlineSeconds saves a fleet whose links drop out, with the code of `tributary simulate`.
+ * Measures how much time completion.offlineSeconds saves when nodes go offline. Uses the code of `tributary simulate`.
  * node bench/outages/main.ts [--out FILE]
  */
 import { mkdtempDisposable, writeFile } from 'node:fs/promises'
@@ -24,7 +24,7 @@ const FLEET = {
   bytesPerSecond: { median: '50k' },
   offline: { share: 0.25, seconds: 300 },
 }
-/** The quorum is the majority that `init` writes, and the deadline is the default. */
+/** Each variant needs updates from a majority of the nodes, as `init` would configure, and has the default deadline. */
 const VARIANTS = {
   waiting: { completion: { minUpdates: 6 } },
   drop: { completion: { minUpdates: 6, offlineSeconds: 60 } },

@@ -1,4 +1,4 @@
-// Bundles operator and hub as in their image. Run from the sources, their memory would include the TypeScript loader.
+// Bundles operator and hub as in their image, so that their measured memory does not include the TypeScript loader.
 import { mkdirSync, mkdtempDisposableSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { checkoutFolder, stateFolder } from '#build/common/paths.ts'
@@ -8,7 +8,7 @@ import { BUNDLES, bundleName } from '#util/process/testing/bundles.ts'
 
 const ENTRY = 'operator/main.ts'
 
-/** Every center that starts afterward uses the bundle. Disposing of the result deletes it. */
+/** Builds the bundle, which every center started afterward runs. Disposing of the result deletes the bundle. */
 export async function bundleCenter(): Promise<Disposable> {
   // The bundle finds its native packages only inside the checkout.
   mkdirSync(stateFolder, { recursive: true })

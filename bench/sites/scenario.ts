@@ -17,7 +17,7 @@ import { SimulatedSite } from './simulated-site.ts'
 
 const NAMESPACE = 'default'
 const NAME = 'risk'
-/** The wait at the end of a step, so that its cost includes the reconciles that the operator delays by five seconds. */
+/** Wait at the end of each step, so that the step's cost includes the reconciles that the operator delays by 5 s. */
 const SETTLE_MS = 10_000
 
 export type CenterFigures = Readonly<Record<'operator' | 'hub', number>>
@@ -35,7 +35,7 @@ export interface SitesRun {
   /** The result is the seconds until all Sites are Connected. */
   readonly join: StepCost<number>
   readonly rest: StepCost<unknown>
-  /** The seconds until all sites have the campaign, and until all Sites show their answers. */
+  /** The result is the seconds until all sites have the campaign, and until all Site objects show it as accepted. */
   readonly campaign: StepCost<{ assigned: number; answered: number }>
   readonly openRound: StepCost<unknown>
 }
@@ -99,7 +99,7 @@ async function joinAll(testbed: Testbed): Promise<number> {
   const { center, simulated, signal } = testbed
   const startMs = performance.now()
   for (const site of simulated) await center.client.apply(sites, site.getManifest(NAMESPACE))
-  // Admit all Sites first. A site that connects earlier backs off for a random time, which would distort the result.
+  // Wait until the operator has admitted all Sites. A site that connects too early backs off, which skews the timing.
   await waitForSites(testbed, 'a status', ({ status }) => status !== undefined)
   await Promise.all(simulated.map((site) => site.start(center, signal)))
   await waitForSites(testbed, 'a connection', (site) => findCondition(site, 'Ready')?.reason === 'Connected')

@@ -145,7 +145,7 @@ function listInitFlags(dir: string): string[] {
   return [...data, '--label', 'label', '--model', 'trees']
 }
 
-/** Bundles the CLI as users get it, and returns its path. Loading the sources would distort a small table's timing. */
+/** Bundles the CLI as users get it, and returns its path. Loading TypeScript sources would distort short timings. */
 async function bundlePackage(): Promise<string> {
   const dir = join(root.path, 'package')
   await ensureAddon()

@@ -85,7 +85,7 @@ export class Agent {
     this.#cancelStream?.()
   }
 
-  /** The stream stays open until the hub ends it, but the agent does not connect again. */
+  /** Stops the agent from reconnecting. Its current stream stays open until the hub ends it. */
   stop(): void {
     this.#abort.abort()
   }
