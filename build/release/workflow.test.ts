@@ -1,4 +1,4 @@
-// The workflows cannot run here, so these checks are all that covers them.
+// Checks the GitHub Actions workflows. They cannot run locally, so these checks are their only tests.
 import { readdirSync, readFileSync } from 'node:fs'
 import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -95,7 +95,7 @@ describe('the install jobs', () => {
   const targets = install?.strategy?.matrix.include ?? []
   let folder: string
 
-  // The steps run in a directory with an empty file for each name in a release, so that bash expands their patterns.
+  // Run the steps in a directory with an empty stand-in for each release file, so that bash can expand their globs.
   beforeAll(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'tributary-workflow-'))
     const download = install?.steps.find((step) => getAction(step) === 'actions/download-artifact')

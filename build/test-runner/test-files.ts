@@ -10,7 +10,7 @@ import { getSuiteName, isSlow } from './suites.ts'
 import { EMPTY_TALLY, ONE_FAILURE, selectFile, tallyReport } from './tally.ts'
 import { FILE_RUNS, type FileRun } from './worker.ts'
 
-/** A run without slow files must report a hang before CI stops it, after 90 minutes. */
+/** Time limits of a whole run. CI kills a run without slow files after 90 minutes, so we must report a hang sooner. */
 const LIMIT_MINUTES = { withoutSlow: 85, withSlow: 180 }
 const REPORT = `${RESULTS}/tests.json`
 const FAILURES = `${RESULTS}/failures.json`
