@@ -17,7 +17,7 @@ export const IS_PROTECTED = `or ${PARTS.map(condition).join(' ')}`
 const ifSet = (make: (part: Part) => unknown): string[] =>
   PARTS.map((part) => onlyIf(condition(part), make(part)))
 
-/** The keys that a client of the agent needs. The Secret is optional, so that missing keys cannot block a pod. */
+/** Selects the keys of a Secret that the agent's clients need. It is optional, so a missing key blocks no pod. */
 const clientKeys = ({ forCollectors }: Part): object => ({
   optional: true,
   items: forCollectors.map((key) => ({ key, path: key })),
@@ -43,7 +43,7 @@ export const agentProtection = {
   '/spec/template/spec/containers/0/args': ifSet((part) => `--${part.name}-folder=${mountDir(part)}`),
 }
 
-/** Mounts only the keys that collectors need. */
+/** Gives the operator's pod only those keys of the Secrets that collectors need to call an agent. */
 export const operatorProtection = {
   '/spec/template/spec/volumes': volumes(clientKeys),
   '/spec/template/spec/containers/0/volumeMounts': mounts,

@@ -1,4 +1,4 @@
-// The DaemonSet that writes the quick start's data on each edge node. `helm test` runs one of its own.
+// The DaemonSet that writes the quick start's data on each edge node. `helm test` runs a second such DaemonSet.
 import { posix } from 'node:path'
 import { GROUP } from '#crds/common/names.ts'
 import { fromPod, imageFields, metadata as buildMetadata, resourceName, selectorLabels } from './common.ts'
@@ -52,7 +52,7 @@ export function buildWriter({ component, metadata, file, ...extra }: WriterSetti
     containers: [writer, ...(extra.containers ?? [])],
     volumes: [data, ...(extra.volumes ?? [])],
   }
-  // Without the extra label, the DaemonSet of `helm test` would adopt and delete the pod that reports the result.
+  // The pod that reports the result of `helm test` lacks the `writes` label, so the DaemonSet cannot adopt and kill it.
   const matchLabels = { ...selectorLabels(component), [`${GROUP}/writes`]: 'example' }
   const template = {
     metadata: { labels: matchLabels, annotations: block('agent.podAnnotations') },

@@ -1,6 +1,6 @@
-// The hooks of `helm test`. Helm creates the DeviceProfile, EdgeModel and FederatedRound, because a pod that could
-// write DeviceProfiles in this namespace could also read Tributary's keys. A DaemonSet writes the data and requests
-// predictions. A pod with read-only access watches the campaign and the DaemonSet, and reports the result.
+// The hooks of `helm test`. A DaemonSet writes the data and requests predictions. A test pod with read-only access
+// watches the campaign and the DaemonSet, and reports the result. Helm itself creates the DeviceProfile, EdgeModel and
+// FederatedRound, because a pod that could write DeviceProfiles in this namespace could also read Tributary's keys.
 import { posix } from 'node:path'
 import { API_VERSION, GROUP, HELM_TEST_NAME as NAME } from '#crds/common/names.ts'
 import { CHECK_CONTAINER } from '#operator/helm-test/judge.ts'
@@ -17,9 +17,9 @@ const ON_HOST = '.Values.agent.hostNetwork'
 const NODE_AFFINITY = '(.Values.operator.affinity).nodeAffinity'
 const FILE = posix.join(posix.dirname(QUICK_START.file), 'helm-test.csv')
 const SELECTOR = blockFrom('tributary.testSelector')
-/** Same limit as in `tributary.testSelector`, which may match more nodes if some were added since the last upgrade. */
+/** Nodes per round. `tributary.testSelector` has the same limit, but may also match nodes added after an upgrade. */
 const MAX_NODES = 4
-/** A pod that cannot pull its image fails before Helm's own timeout of five minutes. */
+/** Makes a test pod that cannot pull its image fail before Helm's own timeout of five minutes. */
 const POD_DEADLINE_SECONDS = 280
 
 const clusterMetadata = { name: NAME, labels: labels('test') }
@@ -123,7 +123,7 @@ const kinds = [
   }),
 ]
 
-/** The operator's node is known to have the image, and to reach the API server. */
+/** Prefers the operator's node for the test pod, because that node has the image and can reach the API server. */
 const besideOperator = {
   preferredDuringSchedulingIgnoredDuringExecution: [
     {
@@ -141,13 +141,13 @@ const pod = {
   kind: 'Pod',
   metadata: {
     ...metadata,
-    // The pod stays for `helm test --logs`.
+    // Do not delete the pod after the test, because `helm test --logs` reads its log.
     annotations: {
       'helm.sh/hook': 'test',
       'helm.sh/hook-weight': '1',
       'helm.sh/hook-delete-policy': 'before-hook-creation',
       'helm.sh/hook-output-log-policy': 'hook-failed',
-      // The operator's annotations may disable a service mesh's sidecar, which would keep this pod running forever.
+      // Copy the operator's annotations, which may disable a service mesh's sidecar. With one, the pod never ends.
       ...fields('.Values.operator.podAnnotations'),
     },
   },
@@ -157,7 +157,7 @@ const pod = {
     activeDeadlineSeconds: POD_DEADLINE_SECONDS,
     imagePullSecrets: block('imagePullSecrets'),
     nodeSelector: block('operator.nodeSelector'),
-    // An anti-affinity between the operator's replicas could keep this pod off every cloud node, so it is not copied.
+    // Do not copy the operator's pod anti-affinity, which could keep this pod off every cloud node.
     affinity: {
       nodeAffinity: onlyIf(NODE_AFFINITY, action(`${NODE_AFFINITY} | toJson`)),
       podAffinity: besideOperator,
@@ -178,15 +178,15 @@ const pod = {
 }
 
 /**
- * `helm test --logs` expects a pod named after each hook, and fails if there is none. All other objects therefore form
- * one List with the test pod's name. Helm creates them in order, so the data precedes the training pods.
+ * All objects of the test except the test pod. They form one List with the pod's name, because `helm test --logs` fails
+ * unless each hook has a pod of its name. Helm creates the items in order, so the data precedes the training pods.
  */
 const others = {
   apiVersion: 'v1',
   kind: 'List',
   metadata: {
     name: NAME,
-    // Helm 3.19 and later delete this `hook-succeeded` List even if the test pod, a later hook, fails.
+    // `hook-succeeded` refers to this List alone. Helm 3.19 and later delete the List even if the test pod fails.
     annotations: {
       'helm.sh/hook': 'test',
       'helm.sh/hook-delete-policy': 'before-hook-creation,hook-succeeded',
@@ -195,7 +195,7 @@ const others = {
   items: [...access, onlyIf(`and ${HAS_AGENTS} (not ${ON_HOST})`, localAgent), daemonSet, ...kinds],
 }
 
-/** Renders the hooks only if Helm sees a cluster. `helm template | kubectl apply` would just create them. */
+/** Renders the hooks only if Helm sees a cluster. `helm template | kubectl apply` would create them right away. */
 export function helmTestTemplate(): string {
   const hooks = [others, pod].map(renderTemplate).join('---\n')
   return `{{- if include "tributary.seesCluster" . }}\n${hooks}{{- end }}\n`
