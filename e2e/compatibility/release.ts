@@ -17,7 +17,7 @@ export const BEFORE_PRIVACY = '4c8f96b'
 export const WITH_PRIVACY = 'bb4b2210'
 /** 0.4.0. */
 export const WITH_SITES = '6d258d04'
-/** 0.5.0. */
+/** 0.5.0, the first release that trains boosted trees. */
 export const WITH_TREES = 'c7fb7791'
 
 /** Every release that must stay compatible, oldest first. Commits identify them, because two of them report 0.2.0. */

@@ -5,7 +5,7 @@ import { toolPath } from '#build/tools/tools.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 
 export interface AttentionLog extends Disposable {
-  /** Such as "EdgeModel: pi-3 is offline". A kind's name alone stands for an empty column. */
+  /** Each text is prefixed with its kind, as in "EdgeModel: pi-3 is offline". An empty column yields only the kind. */
   readonly texts: ReadonlySet<string>
 }
 

@@ -1,5 +1,5 @@
-// Campaigns that `init` wrote for four nodes, of which one is cut off. A round's deadline is an hour, far beyond the
-// tests' timeouts, so only completion.offlineSeconds can end its wait. The cuts need a cluster of their own.
+// Runs campaigns that `init` wrote on four nodes, and cuts one node off. A round's deadline is an hour, so only
+// completion.offlineSeconds can end the round in time. A separate cluster keeps the cuts from affecting other tests.
 import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -22,7 +22,7 @@ const HOUR_SECONDS = 3600
 const CLUSTER = { name: 'offline-node', topology: defaultTopology }
 const NAME = 'wear'
 const LOST_NODE = 'edge-b2'
-/** The lost node must not run its zone's edge controller, whose loss has a timeout of its own. */
+/** Keeps the zone's edge controller off LOST_NODE, because a different timeout applies to a lost edge controller. */
 const ZONES = {
   type: 'Zones',
   zones: {
@@ -59,8 +59,8 @@ it.for([
 })
 
 it('frees a waiting campaign when the field is set, as why advises', async ({ annotate }) => {
-  // If the node is cut off during an evaluation, the short deadline ends it while the node is still Ready. The next
-  // round then selects the node and waits for it, as this test needs.
+  // The test needs a round that waits for the lost node. If the cut happens during an evaluation, the short deadline
+  // ends the evaluation while the node still counts as Ready, so that the next round selects the node.
   const spec = { completion: { minUpdates: 3 }, evaluation: { deadlineSeconds: 3 } }
   const ref = await startCampaign('patched', '', spec)
   const cutMs = await cutNode(ref)

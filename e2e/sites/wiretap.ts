@@ -1,4 +1,4 @@
-// Stands between a site and the hub, with the hub's own certificate, and keeps all that they send in plain text.
+// A TLS proxy between a site and the hub. It presents the hub's own certificate, and records all traffic decrypted.
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import type { AddressInfo } from 'node:net'

@@ -1,5 +1,5 @@
-// Runs the commands of docs/tutorial-cluster.md verbatim on an empty cluster of its own. `ssh` is replaced, and
-// `make release` builds only the files that the page uses.
+// Runs the commands of docs/tutorial-cluster.md on a new cluster. They run verbatim, with two exceptions: `ssh`
+// commands run directly in the node's container, and `make release` builds only the files that the page uses.
 import { readFileSync } from 'node:fs'
 import { copyFile, mkdir, rename, symlink } from 'node:fs/promises'
 import path from 'node:path'

@@ -95,7 +95,7 @@ export function listMissingLines(shown: readonly string[], output: string): stri
   return shown.filter((line) => !line.split('…').every((part) => masked.includes(mask(part).trim())))
 }
 
-/** Writes the tables that the reader of the cluster tutorial brings. Each has a column `state`. */
+/** Writes a CSV file for each node, in place of the user's own data in the cluster tutorial. The label is `state`. */
 export async function writeOwnTables(folder: string): Promise<void> {
   for (const [index, node] of OWN_NODES.entries()) {
     const speeds = Array.from({ length: 300 }, (_, row) => (row * 37 + index * 11) % 101)

@@ -57,7 +57,7 @@ export async function resembleK3s(cluster: Cluster): Promise<void> {
   await cluster.kubectl(['create', '--filename=-'], { input })
 }
 
-/** Writes this machine's bundles into `folder`. */
+/** Writes the K3s bundles for this machine's architecture into `folder`. */
 export async function writeBundles(folder: string): Promise<void> {
   const chart = path.join(folder, releaseFiles.chart)
   await packChart(chart)
@@ -84,7 +84,7 @@ export async function importFromDataDir(cluster: Cluster): Promise<void> {
   for (const { name } of cluster.nodes) await cluster.execOnNode(name, ['sh', '-ec', importAll])
 }
 
-/** Imports the images, then installs the server's HelmChart as K3s' job would. `values` stands for a HelmChartConfig. */
+/** Imports the images and installs the server's HelmChart, as K3s would. `values` simulates a HelmChartConfig. */
 export async function installFromDataDir(cluster: Cluster, scratch: string, values: string[]): Promise<void> {
   await importFromDataDir(cluster)
   const text = await cluster.execOnNode(cloudNode(cluster), [

@@ -70,7 +70,7 @@ export async function awaitShownOutput(cluster: Cluster): Promise<string> {
 export const runHelmTest = (cluster: Cluster): Promise<string> =>
   runInCheckout(cluster, `status=0; ${QUICK_START.test} 2>&1 || status=$?; echo "exit status $status"`)
 
-/** Lists the test's objects, and what the hub and the nodes store of the test and the quick start. */
+/** Lists leftovers: the Kubernetes objects of `helm test`, and the data and model files on the hub and the nodes. */
 export async function listRemains(cluster: Cluster): Promise<string[]> {
   const kinds = 'tributary,all,configmaps,serviceaccounts,roles,rolebindings,clusterroles,clusterrolebindings'
   const objects = await cluster.kubectl(['get', kinds, `--namespace=${NAMESPACE}`, '--output=name'])

@@ -18,11 +18,11 @@ const SOURCE_DIRS = [
   ...['federation', 'training', 'kernels', 'data-readers', 'util'].map((name) => `libraries/${name}`),
 ]
 const REASON = /(?<=['\s])([A-Z][a-z]+[A-Za-z]*)(?=':|:|')/g
-/** `tributary_fl` is the Python package. */
+/** Matches a quoted metric name. Excludes `tributary_fl`, which is the name of the Python package. */
 const METRIC = /'(tributary_(?!fl')[a-z_]+)'/g
 /** Matches a flag definition: a flag with a value placeholder, or a bare flag passed to an option call. */
 const FLAG = /(?:(?<=')(?=--[a-z-]+ [<[])|(?<=ption\(\s*')(?=--[a-z-]+'))(--[a-z-]+)/g
-/** Matches a row of the generated reference, which also has the flags with a short form and those that a helper function defines. */
+/** Matches a flag in the generated reference. FLAG misses flags that have a short form or are defined by a helper. */
 const FLAG_IN_REFERENCE = /^\| `(?:-\w, )?(--[a-z-]+)/gm
 const IN_DOCUMENTATION = /`([A-Z][a-z]+[A-Za-z]*)`/g
 

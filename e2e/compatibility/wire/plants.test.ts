@@ -13,7 +13,7 @@ import { describeRelease } from '../testing/describe-release.ts'
 
 type FormatName = keyof typeof SITE_COLLECTION_FORMATS
 
-/** Returns what the reader in `sources` finds in today's sample. */
+/** Writes a sample of the format with the current code, and reads it with the code in the directory `sources`. */
 async function readSample(name: FormatName, sources: string): Promise<unknown> {
   const { write, read } = SITE_COLLECTION_FORMATS[name]
   await using folder = await mkdtempDisposable(join(tmpdir(), 'tributary-plants-'))
@@ -22,7 +22,7 @@ async function readSample(name: FormatName, sources: string): Promise<unknown> {
 }
 
 describeRelease('a site that collects with readers of release', WITH_TREES, (released) => {
-  // The compared values include the digests of the campaigns' terms in the orders, and the new problems in the report.
+  // This also compares the digests of the campaigns' terms (in the orders) and the new problems (in the report).
   it.each<[FormatName, string[]]>([
     ["the operator's orders with models", ['orders.models']],
     ["a site's report with a collector", ['report.collects']],

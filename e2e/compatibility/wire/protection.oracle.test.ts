@@ -1,4 +1,4 @@
-// Gives a protected campaign to the last release without privacy, and to every later one that `make test` does not run.
+// Tests how older releases treat a campaign with privacy protection. `make test` covers the newest release.
 import { BEFORE_PRIVACY, isBefore, LAST_RELEASE, RELEASES } from '../release.ts'
 import { describeMissingProtection, describeProtection } from './protection.ts'
 

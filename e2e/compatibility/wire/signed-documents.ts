@@ -10,7 +10,7 @@ import { createLoad, type Formats } from '../stored/format.ts'
 import { readRecording } from '../stored/recording.ts'
 import { describeRelease } from '../testing/describe-release.ts'
 
-/** Gives today's signed documents to the readers of a release. */
+/** Tests that the code of `release` can read the signed documents that the current code writes. */
 export function describeSignedDocuments(release: Release, formats: Formats): void {
   describeRelease('signed documents with readers of release', release, (released) => {
     // The values include the digest of each campaign's terms. If that changes, the owners' approvals no longer apply.

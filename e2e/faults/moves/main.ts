@@ -96,7 +96,7 @@ await runOnCluster(
   },
 )
 
-/** Changes only the storage class. The hub stays on its node, so the class alone must cause the claim's replacement. */
+/** Changes the storage class but not the hub's node, to test that a new class alone replaces the hub's volume claim. */
 async function changeClass(cluster: Cluster, backup: string): Promise<void> {
   await createVolume(cluster, FIRST, 'other-class')
   await runSection(cluster, backup, 'Move the hub', {

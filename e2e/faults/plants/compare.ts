@@ -1,10 +1,10 @@
-// Compares what a plant has published and received with what its site predicts and has stored.
+// Compares a plant's readings with what its site has stored, and the commands it received with the site's predictions.
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import type { PumpReading, PumpState } from './plant.ts'
 import type { PlantSite } from './sites.ts'
 
-/** The request must fit into an argument of curl. */
+/** Samples per inference request. The request's body must fit into one command-line argument of curl. */
 const BATCH_SIZE = 1000
 
 export async function predict(site: PlantSite, states: readonly PumpState[]): Promise<string[]> {
@@ -20,7 +20,7 @@ export async function predict(site: PlantSite, states: readonly PumpState[]): Pr
   return [...classes, ...(await predict(site, states.slice(BATCH_SIZE)))]
 }
 
-/** Returns for each reading whether its only command is the predicted one, or undefined if the collector skipped it. */
+/** For each reading, whether it caused exactly one command, with the predicted class. Undefined if it caused none. */
 export async function listMatches(
   site: PlantSite,
   readings: readonly PumpReading[],
@@ -32,7 +32,7 @@ export async function listMatches(
   )
 }
 
-/** The accuracy is balanced, because a model that always answers `ok` is right three times out of four. */
+/** Returns the balanced accuracy in percent. Plain accuracy would give 75 % to a model that always answers `ok`. */
 export async function measureAccuracy(site: PlantSite, states: readonly PumpState[]): Promise<number> {
   const classes = await predict(site, states)
   const measureRecall = (outcome: string): number => {

@@ -1,4 +1,5 @@
-/* `make faults T=e2e/faults/plants`: three plants go from readings to commands, and one drifts while it is cut off. */
+// `make faults T=e2e/faults/plants`: three plants train a model on their sensor readings, and its predictions drive
+// their actuators. Then the data of one plant drifts while that plant is cut off from the hub.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -33,7 +34,7 @@ const TIMEOUT_MS = 300_000
 const atMost = (name: string, value: number, unit: string, others = {}): Row =>
   row({ name, value, goal: 0, direction: 'atMost', unit, ...others })
 const isCommanded = ({ commands }: PumpReading): boolean => commands.length > 0
-/** Returns when the trained version took over: at the first `fails`, because the untrained one always answers `ok`. */
+/** Returns when the trained version took over: at the first `fails` command. The untrained one only says `ok`. */
 const findSwitchMs = ({ readings }: PlantSite): number =>
   readings.find(({ commands }) => commands.includes('fails'))?.timeMs ?? NaN
 
@@ -59,7 +60,7 @@ function listManifests(nodesPercent: number): object[] {
   ]
 }
 
-/** Waits for `count` commands and `seconds` of commanded readings after `sinceMs`, and returns the readings since. */
+/** Returns the readings since `sinceMs`, once `count` of them have a command and the commands span `seconds`. */
 function awaitCommands(
   { readings }: PlantSite,
   sinceMs: number,
@@ -70,7 +71,7 @@ function awaitCommands(
     const since = readings.filter(({ timeMs }) => timeMs >= sinceMs)
     const commanded = since.filter(isCommanded)
     const isDone = commanded.length >= count && (commanded.at(-1)?.timeMs ?? 0) >= sinceMs + seconds * 1000
-    // The newest commands may still be on their way, and need not arrive in order.
+    // Omit the newest readings, whose commands may still be on their way. Commands can arrive out of order.
     return Promise.resolve(isDone && since.slice(0, since.findLastIndex(isCommanded) - 25))
   })
 }
@@ -165,7 +166,7 @@ async function driftOffline(cluster: Cluster, site: ChartSite): Promise<Row[]> {
 async function runPlants(cluster: Cluster, progress: Progress): Promise<{ rows: Row[] }> {
   await using stack = new AsyncDisposableStack()
   const folder = await mkdtemp(join(tmpdir(), 'tributary-plants-'))
-  // The children of a killed site still save their state.
+  // Retry the removal, because the child processes of a killed site may still be saving their state.
   stack.defer(() => rm(folder, { recursive: true, maxRetries: 10, retryDelay: 500 }))
   const trust = (await runCli('keys', 'fingerprint', `--kubeconfig=${cluster.kubeconfig}`)).trim()
   const setup = { cluster, center: { hub: hubAddress(cluster), trust }, folder, stack }
@@ -180,7 +181,7 @@ async function runPlants(cluster: Cluster, progress: Progress): Promise<{ rows: 
   rows.push(await compareCommands('after the retraining', sites))
   for (const site of sites) site.stop()
   const countWrong = () => sum(sites.map(countWrongRows))
-  // The last readings need a moment. If any are lost, the row reports them.
+  // Give the sites time to store the last readings. Ignore a timeout, because the report below counts lost readings.
   await eventually('the last readings', () => Promise.resolve(countWrong() === 0)).catch(() => undefined)
   const note = `${sum(sites.map(({ readings }) => readings.length))} readings`
   return {

@@ -1,5 +1,5 @@
-// A plant's broker, its pumps and its log of work orders. The readings are seeded and synthetic, because the repository
-// has no real ones with a log of failures.
+// Simulates a plant: its MQTT broker, its pumps, and its log of work orders, which records the pumps' failures. The
+// readings are generated from a seed, because the repository has no real readings with such a log.
 import { appendFileSync, writeFileSync } from 'node:fs'
 import { connectAsync } from 'mqtt'
 import { Mosquitto } from '#e2e/broker/mosquitto.ts'
@@ -37,13 +37,13 @@ export interface RunningPlant {
   readonly readings: readonly PumpReading[]
   /** When each command arrived. */
   readonly arrivalsMs: readonly number[]
-  /** Publishes a history once the site has subscribed, and then goes on until `stop`. */
+  /** Waits for the site to subscribe, publishes a batch of past readings, and then publishes live ones until `stop`. */
   readonly start: () => Promise<void>
   readonly shift: () => void
   readonly stop: () => void
 }
 
-/** After the shift, pumps are hotter and louder, and fail only at a higher heat. The failure rate stays at 25 %. */
+/** With `isShifted` (drifted data), pumps are hotter and louder, and fail only at a higher heat. Still 25 % fail. */
 export function drawState(rng: Rng, isShifted: boolean): PumpState {
   const heat = rng.between(-1, 1)
   return {
@@ -59,13 +59,13 @@ function writeProfile(address: string): string {
     topic: `${HALL}/{device}/${topic}`,
     secretRef: { name: SECRET },
   })
-  // An actuator without switchOn sends the time of the reading, by which the test matches commands to readings.
+  // Without `switchOn`, each command includes the time of its reading. The test uses that time to match the two.
   const actuators = [{ name: 'valves', mqtt: mqtt('command'), model: 'wear', dataset: 'live' }]
   const sensors = [{ ...pumpSensor(address), mqtt: mqtt('state') }]
   return JSON.stringify(ownerProfile(address, { sensors, actuators }))
 }
 
-/** @param place this machine's address, at which the site reaches the broker, and the path of the work order log */
+/** @param place `host` is the address at which the site reaches the broker, and `orders` the work order log's path */
 export async function openPlant(
   name: string,
   place: { readonly host: string; readonly orders: string },

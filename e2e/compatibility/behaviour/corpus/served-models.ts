@@ -26,7 +26,7 @@ function withInputType(type: DataType): ModelCase {
   }
 }
 
-/** One tree that splits the first input at 1 and sends a missing value to the left. Its leaves are exact on every CPU. */
+/** One tree that splits the first input at 1 and sends a missing value left. Its outputs are the same on every CPU. */
 export const TREE: Graph = {
   inputs: [value('x', ['N', 4])],
   outputs: [value('label', ['N'], DataType.INT64), value('probabilities', ['N', 3])],

@@ -35,7 +35,7 @@ export class Observer implements AsyncDisposable {
     this.#sources = sources
   }
 
-  /** Skips the cases that have an outcome in `known`. Models are served regardless, because other cases need them. */
+  /** Runs the cases that have no outcome in `known`. All models are still served, because other cases need them. */
   async observe(kind: Kind, known: Outcomes = {}): Promise<Outcomes> {
     const sources = this.#sources
     const observeNew = async <Case>(

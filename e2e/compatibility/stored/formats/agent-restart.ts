@@ -1,4 +1,4 @@
-// What an agent of 0.5.0 leaves to the agent that replaces it.
+// The files and the handover socket through which an agent of release 0.5.0 passes state to its successor.
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -19,7 +19,7 @@ const NAMESAKES = ['city', 'town'].map((namespace, index) => ({
 }))
 const PERIOD_SECONDS = 3600
 
-/** Starts an agent, and returns a function that tells whether it is ready while it serves a version. */
+/** Starts an agent. The returned function makes it serve a version, or none, and tells whether it is then ready. */
 async function startAgent(load: Load, folder: string) {
   const { PodReadiness } = await load<typeof Readiness>('edge-agent/model-server/install/readiness.ts')
   let loaded: object[] = []
@@ -60,7 +60,8 @@ export const AGENT_RESTART_FORMATS: Formats = {
       const serve = await startAgent(load, folder)
       for (const version of [VERSION, EARLIER_VERSION]) await serve(version)
     },
-    // The record says that the last agent served the earlier version. Without it, readiness would need the current one.
+    // The file says that the previous agent served the earlier version, so that version suffices for readiness.
+    // Without the file, the new agent would be ready only with the current version.
     read: async (load, folder) => {
       const serve = await startAgent(load, folder)
       return { isReadyWithNone: await serve(), isReadyWithEarlier: await serve(EARLIER_VERSION) }
@@ -88,7 +89,7 @@ export const AGENT_RESTART_FORMATS: Formats = {
       for (; periods < 3; periods++) predict(drift, 2 + periods)
       await drift.save([MODEL])
     },
-    // The counts are discarded unless the stored period equals the one that the hub sends.
+    // The agent discards the stored prediction counts unless their drift period equals the one that the hub sends.
     read: async (load, folder) => {
       const drift = await openDrift(load, folder)
       await drift.load()

@@ -1,4 +1,4 @@
-// The archive of `tributary backup`. Its volume is saved and restored by the scripts that otherwise run in a pod.
+// The archive of `tributary backup`. The scripts that save and restore the hub's volume run locally here, not in a pod.
 import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 

@@ -1,4 +1,4 @@
-// The records of a guarantee that has a sampling rate or protects groups, and the versions that such a campaign publishes.
+// The records and published versions of a campaign whose privacy guarantee has a sampling rate or protects groups.
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 

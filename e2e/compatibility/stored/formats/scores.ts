@@ -134,7 +134,7 @@ const EXPLAINED: FederationVerdict = {
   },
 }
 
-/** Node e has scored the parameters, and node f has failed. */
+/** Records a score from node `e` and a failure of node `f`. */
 async function addScores(files: ScoreFiles, metrics: Record<string, number>): Promise<void> {
   const data = { rows: 42, samples: 40, skipped: SKIPPED, notes: ['two files are damaged'] }
   const score = {

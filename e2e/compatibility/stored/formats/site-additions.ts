@@ -33,7 +33,7 @@ const DATA = { featureColumns: ['age', 'dose'], labelColumns: ['outcome'] }
 const BY_PATIENT = { data: { ...DATA, groupBy: ['patient'] } }
 const PURPOSE = 'Predict readmissions.'
 
-/** Data set settings that go into the ID under which the owner's decision on a campaign is stored. */
+/** A site stores its owner's decision on a campaign under an ID. These data set settings are inputs to that ID. */
 const READER_SETTINGS = {
   sqlite: { table: 'visits' },
   sheet: 'Visits',
@@ -67,7 +67,7 @@ const EVERY_FIELD = {
   require: { groupBy: ['patient'] },
 }
 
-/** Each setting has a data set of its own, whose name must be in lower case. */
+/** One data set for each reader setting, named after the setting. Data set names must be in lower case. */
 const DATASETS = Object.entries(READER_SETTINGS).map(
   ([field, value]) => [field.toLowerCase(), { path: A_FILE, [field]: value }] as const,
 )
@@ -142,7 +142,7 @@ const AWAITING: LocalStatus['campaigns'][number] = {
   },
 }
 
-/** Each of 60 patients has two visits. Many have a ward of their own, which is too rare to be listed. */
+/** Returns a CSV table of 60 patients with two visits each. 15 patients are each in a ward too rare to be listed. */
 function buildVisits(): string {
   const rows = Array.from({ length: 120 }, (_, row) => {
     const patient = row % 60
@@ -152,7 +152,7 @@ function buildVisits(): string {
   return `patient,dose,ward\n${rows.join('')}`
 }
 
-/** Adds each proposal's privacy unit. Campaigns group by `patient`, the owner's new name for the column `pid`. */
+/** Reads the proposals and adds each one's privacy unit. The unit is `pid`, which the owner has renamed `patient`. */
 async function readWithUnits(load: Load, folder: string) {
   const proposals = await readProposals(load, folder)
   return proposals.map((proposal) => ({ ...proposal, unit: proposal.rows?.groupBy ? ['pid'] : [] }))

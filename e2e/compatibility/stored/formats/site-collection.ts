@@ -1,4 +1,4 @@
-// What 0.6.0 adds for a site that collects. List these formats in ../formats.ts when that release is recorded.
+// The formats that 0.6.0 adds for a site with a collector. List them in ../formats.ts when that release is recorded.
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -63,8 +63,8 @@ const ACCEPTANCES: Format = {
       await judgeModel(load, folder, { served })
     }
   },
-  // With no model offered, the facts must come from the stored record. The questions' IDs must stay the same across
-  // releases, because the owner's denials refer to them.
+  // If the center offers no model, `facts` (such as the model's columns and classes) must come from the stored record.
+  // The IDs of the questions to the owner must stay the same across releases, because stored denials refer to them.
   read: async (load, folder) => {
     const served = { active: toVersion(2), waiting: toVersion(4) }
     const kept = await judgeModel(load, folder, { offered: undefined, served })

@@ -57,7 +57,7 @@ interface Review {
   readonly campaigns: Campaigns
   /** Whether the owner has approved the campaign, by UID. */
   readonly decisions: Readonly<Record<string, boolean>>
-  /** The UIDs of the campaigns whose decision covers no other campaign. */
+  /** The UIDs of the campaigns that the owner has decided on individually, so the decision applies to no others. */
   readonly decidedAlone?: readonly string[]
 }
 

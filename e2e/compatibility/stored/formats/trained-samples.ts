@@ -1,5 +1,6 @@
-// The record of the samples that a model has trained on. It stores hashes, so each case computes them from a table: if
-// a release hashed rows differently, a retraining would evaluate on samples that the model has already seen.
+// A node's record of the samples that a model has trained on. The record can hold hashes of rows, so every release
+// must hash rows in the same way. Otherwise a retraining would evaluate on samples that the model has already seen.
+// To test the hashing too, each case reads its rows from a CSV file.
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -14,7 +15,7 @@ import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import type { Format, Formats, Load } from '../format.ts'
 
 interface Campaign {
-  /** The number of rows in the table. Each row's only input is its own number. */
+  /** The number of rows in the table. A row's only feature is its index, which identifies the row in the result. */
   readonly rows: number
   readonly holdoutFraction: number
   readonly holdoutSplit: HoldoutSplit
@@ -35,7 +36,7 @@ const FIRST: Campaign = {
 /** Without the record, this split would hold out many samples that the first campaign has trained on. */
 const RETRAINING = { rows: 48, holdoutFraction: 0.6, campaignSeed: 2, retrains: true }
 
-/** Splits the table, and returns the rows that the campaign scores. */
+/** Writes a table, splits it as the campaign would, and returns the indexes of the held-out rows. */
 async function split(load: Load, folder: string, { rows, settings, ...job }: Campaign): Promise<object> {
   const { DatasetConfiguration } = await load<typeof Configurations>(
     'libraries/data-readers/configuration.ts',
@@ -87,6 +88,6 @@ export const TRAINED_SAMPLE_FORMATS: Formats = {
     holdoutSplit: HoldoutSplit.RANDOM,
     settings: { groupBy: ['group'], splitsGroups: true },
   }),
-  // A retraining that finds no record lists all of the node's samples in this file, as possibly trained on.
+  // If a retraining finds no history.index, it lists all samples in doubtful.index as possibly trained on.
   'doubtful.index': describeHistory({ retrains: true }),
 }

@@ -124,7 +124,7 @@ function describeForest(task: Task): Format {
   return {
     tolerance: TOLERANCE,
     write: async (load, folder) => await growTrees(load, folder, task),
-    // The metrics show that the splits and leaves keep their meaning.
+    // Evaluate the stored trees too. Equal metrics mean that their splits and leaves are interpreted as before.
     read: async (load, folder) => {
       const { evaluateForest } = await load<typeof Evaluation>('libraries/federation/trees/evaluate.ts')
       const { getLayout } = await load<typeof Layouts>('libraries/federation/trees/layout.ts')
@@ -153,7 +153,7 @@ export const TREE_FORMATS: Formats = {
       await growTrees(load, folder, NUMBER)
       await publishTrees(getParts(folder), writeTo(load, join(folder, 'trees.onnx')))
     },
-    // An import must not add input scaling to a tree model, and it recognizes one only by this metadata.
+    // An import must not add input scaling to a tree model. Only the metadata under TREES_KEY marks a model as one.
     read: async (load, folder) => {
       const { readMetadata, TREES_KEY } = await load<typeof Metadata>(
         'libraries/training/onnx/proto/metadata.ts',
