@@ -32,7 +32,7 @@ export function buildZoneReport(campaign: Campaign, problem: Problem | undefined
   }
 }
 
-/** Returns how long each disconnected participant has been silent, counted at most from this process's start. */
+/** Returns how long each disconnected participant has been silent. Time before this process started does not count. */
 function measureSilences({ plan, presence, startedMs }: Campaign, nowMs: number): Silences {
   const silent = plan.participants.filter(({ node }) => !presence.isConnected(node))
   const measure = (node: string): number =>

@@ -28,10 +28,10 @@ interface Options {
 const TIMEOUT_MS = 30_000
 const RECHECK_MS = 5 * 60_000
 
-/** This empty file marks the collector as stopped. In the pod's own emptyDir, it survives restarts and reboots. */
+/** An empty file that marks the collector as stopped. It is in an emptyDir, so it survives restarts and reboots. */
 const getMarkerPath = (profile: string): string => join(tmpdir(), `orphaned-${profile}.v1`)
 
-/** Shuts the collector down as a signal does. The restarted container then waits in `waitWhileOrphaned`. */
+/** Shuts the collector down if its profile is gone. The restarted container then waits in `waitWhileOrphaned`. */
 export async function stopIfOrphaned(options: Options, shutdown: AbortController): Promise<void> {
   if ((await askHub(options)) !== 'gone') return
   await writeFileDurably(getMarkerPath(options.profile), '').catch((error: unknown) =>

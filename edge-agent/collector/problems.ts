@@ -2,7 +2,7 @@
 // manifest values, but never device data.
 import type { PROBLEMS } from '#federation/wire/reports/collector-problems.ts'
 
-/** Only the agent of a site can refuse a version to its collector, so this reason never reaches a hub. */
+/** The agent refuses to let the served version answer the collector. Occurs only at sites, and never reaches a hub. */
 export const NOT_ADMITTED = 'VersionNotAdmitted'
 
 export type ProblemReason = (typeof PROBLEMS)[number] | typeof NOT_ADMITTED

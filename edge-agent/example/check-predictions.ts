@@ -4,13 +4,13 @@ import { sleep } from '#util/sleep.ts'
 import type { AgentClient } from '../collector/predictions/agent-client.ts'
 import { COLUMNS, COMMON_STATES, TYPICAL_READINGS } from './pumps.ts'
 
-/** How long requests to the agent may fail before the check exits with that problem. The kubelet then restarts it. */
+/** How long requests to the agent may keep failing. Then the check exits with the error and the kubelet restarts it. */
 const PATIENCE_MS = 30_000
 const POLL_MS = 500
 /** The version that the hub imports from the ConfigMap. */
 const UNTRAINED_VERSION = 1
 
-/** Waits for as long as the agent serves the untrained version. `model` is <namespace>.<name>. */
+/** Waits until the agent serves a trained version, and checks its predictions. `model` is <namespace>.<name>. */
 export async function checkPredictions(
   agent: Pick<AgentClient, 'predict'>,
   model: string,

@@ -8,7 +8,7 @@ const CHECK_MS = 1000
 /** Training pods run as another user. */
 const READABLE_BY_ALL = 0o644
 
-/** Writes the file, and removes it when the signal aborts. A reader never sees a part of it. */
+/** Writes the file atomically, and again whenever it disappears. Removes it when the signal aborts. */
 export async function keepFile(file: string, content: string, signal: AbortSignal): Promise<void> {
   const partial = `${file}.partial`
   const write = async (): Promise<void> => {

@@ -22,7 +22,7 @@ export async function installWhileFetching(
 ): Promise<boolean> {
   const failures: Failures = []
   const fetched = new Set<string>()
-  /** How many models lacked each blob when its download began. */
+  /** Maps each blob's digest to the number of models that lacked the blob when its download began. */
   const demand = new Map<string, number>()
   const transfers = new Map<string, Promise<void>>()
   const cancel = new AbortController()
@@ -32,8 +32,8 @@ export async function installWhileFetching(
     fetched.add(blob.digest)
     transfers.delete(blob.digest)
   }
-  // Handles a blob that is still missing after its download. If fewer models lack it now, one model's install has moved
-  // the file away, so download it again for the others.
+  // Handles a blob that is still missing after its download. If fewer models lack the blob than before, the install of
+  // one model has moved the file away, so download it again for the other models. Otherwise report a failure.
   const retryOrFail = (digest: string, models: number): void => {
     if (models < (demand.get(digest) ?? 0)) fetched.delete(digest)
     else failures.push({ digest, ...blobNotFoundFailure() })

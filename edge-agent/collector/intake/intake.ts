@@ -181,8 +181,8 @@ export class Intake {
     const readings = this.#reader.readAll(message, (withdrawal) =>
       (withdrawal.timeMs === Infinity ? deaths : withdrawals).push(withdrawal),
     )
-    // A death ends the carried values no later than this message's first reading, even if the device's clock is slow.
-    // Otherwise the dead values could be copied into this message's rows.
+    // A Sparkplug death stops the sender's last values from being carried forward. Apply it no later than this
+    // message's first reading, even if the device's clock is slow. Otherwise stale values could enter the new rows.
     const endMs = Math.min(message.arrivedMs, readings[0]?.timeMs ?? Infinity)
     for (const death of deaths) this.#rowBuilder.withdraw(death, endMs)
     if (readings.length === 0 && totals.refused === refused && this.#lastSkip !== '') {

@@ -33,7 +33,7 @@ export interface Entry {
   readonly timeMs?: number | undefined
   /** See Reading.isRelative. */
   readonly isRelative?: boolean | undefined
-  /** Set if the entry is no reading but invalidates the fields in `content`, as a Sparkplug death message does. */
+  /** Set if the entry is not a reading, but marks the fields in `content` as stale, like a Sparkplug death message. */
   readonly isDeath?: boolean
   /** Identifies a field's sender, if the format has one. A device's property should always have the same origin. */
   readonly getOrigin?: (field: string) => Origin | undefined
@@ -44,7 +44,7 @@ export interface Origin {
   readonly id: string
   /** Completes the warning "property X receives values from …", including a remedy. */
   readonly conflict: string
-  /** SenML may use one name for quantities in different units. */
+  /** The unit of the value. It is part of the origin because SenML may use one name for values in different units. */
   readonly unit?: string | undefined
 }
 

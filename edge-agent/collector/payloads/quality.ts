@@ -11,7 +11,7 @@ const LAST_NAME = /\.[^.\]]+$/
 export const UA_STATUS = /^(?:Status(?:Code)?|statusCode)(?:$|\.)/
 /** In an OPC UA status code, one of the two highest bits marks an uncertain or bad value. */
 export const UA_UNCERTAIN = 2 ** 30
-/** Captures the path of a DataValue, whose value may be a variant or a list. */
+/** Matches the path of an OPC UA value, such as `heat.Value` or `heat.Value.Body.0`. Captures the prefix `heat.`. */
 const UA_VALUE = /^(.*\.|)Value(?:\.Body)?(?:\.\d+)?$/
 
 export function judgeQuality(
@@ -32,7 +32,7 @@ export function judgeQuality(
   return good.some((each) => each.toLowerCase() === text) ? 'good' : 'bad'
 }
 
-/** Tries both Status and StatusCode. Good values have no status, so users cannot know which name to configure. */
+/** Looks in both Status and StatusCode. Good values have neither field, so users cannot tell which one to configure. */
 function findBadStatus(content: unknown, valuePath: string): unknown {
   const [, parent = ''] = UA_VALUE.exec(valuePath) ?? []
   // The status in the header of a DataSetMessage applies to all of its values.

@@ -1,5 +1,6 @@
 // Decodes Sparkplug B. Birth messages declare the aliases and datatypes that later data messages rely on. Data whose
-// birth is missing is counted as skipped and triggers a rebirth request. Lost messages end a session as a death does.
+// birth is missing is counted as skipped and triggers a rebirth request. A loss of messages is treated like a death
+// message: it ends the edge node's session, provided that a rebirth can be requested.
 import { LruMap } from '#util/lru-map.ts'
 import { MARKED_BAD, PayloadError } from './fields.ts'
 import type { DecoderContext, Entry, Message } from './decoder.ts'
@@ -58,11 +59,11 @@ export class SparkplugDecoder {
   /** The names of the selected metrics, and of the templates that may contain those metrics. */
   readonly #prefixes: ReadonlySet<string>
   readonly #seesWholeNodes: boolean
-  /** Whether we can request and receive a new birth. If not, lost messages must not end a session for good. */
+  /** Whether we can request and receive a new birth. If not, the session must survive lost messages. */
   readonly #canRecover: boolean
   readonly #sessions = new LruMap<Session>()
   readonly #births = new LruMap<Birth>()
-  /** The devices that may have values, by their key. */
+  /** The devices whose values must be marked as stale when their edge node dies, by `Address.key`. */
   readonly #devices = new LruMap<Address>()
   readonly #requestedMs = new LruMap<number>()
 
@@ -98,7 +99,7 @@ export class SparkplugDecoder {
     const birth = address.kind === 'BIRTH' ? this.#readBirth(payload, session) : undefined
     if (birth) this.#births.set(address.key, birth)
     else this.#births.delete(address.key)
-    // After an NBIRTH, the devices must declare their metrics again too.
+    // An NBIRTH also invalidates the metrics of the edge node's devices, until their own births declare them again.
     const held = isNodeBirth(address) && this.#seesWholeNodes ? previous?.sent : declared
     return this.#toDeathEntries([address], held, birth)
   }
@@ -160,7 +161,7 @@ export class SparkplugDecoder {
     session.seq = payload.seq
     session.connection = message.connection
     this.#sessions.set(address.nodeKey, session)
-    // Request the birth even if no alias needs it: data messages have only changed values, so others would be missing.
+    // Request a missed birth even if no aliases are used. Only a birth has the values of metrics that do not change.
     if (!session.isBorn && this.#canRecover) this.#requestRebirth(address, message)
     return session
   }
@@ -204,7 +205,7 @@ export class SparkplugDecoder {
   #readValues(payload: Payload, address: Address, session: Session): NamedValue[] | undefined {
     const latest = this.#births.get(address.key)
     const birth = latest?.session === session ? latest : undefined
-    // If this session's birth was missed, use an older birth's datatypes, which rarely change. Its aliases may have.
+    // If this session's birth was missed, reuse an older birth's datatypes, which rarely change, but not its aliases.
     const datatypes = (session.isBorn ? birth : latest)?.datatypes
     // Some encoders send an empty name along with an alias.
     const resolveName = ({ name = '', alias }: Metric) => (name === '' ? birth?.names.get(alias) : name)
@@ -237,7 +238,7 @@ export function toRebirthTopic({ group, node }: Pick<Address, 'group' | 'node'>)
   return `${NAMESPACE}/${group}/NCMD/${node}`
 }
 
-/** Throws PayloadError unless the topic is that of a birth, data or a death. */
+/** Throws PayloadError unless the topic belongs to a birth, data or death message. */
 export function parseSparkplugTopic(topic: string): Address {
   const match = TOPIC.exec(topic)
   if (!match) {

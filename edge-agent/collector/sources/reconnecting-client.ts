@@ -65,7 +65,7 @@ export abstract class ReconnectingClient<Options extends ReconnectOptions = Reco
     this.options.log.info({ address: this.options.address }, 'connected')
   }
 
-  /** Returns no problem if the Secret was edited, so that the client reconnects at once. */
+  /** Returns why the connection failed or ended. Returns undefined if the Secret was edited, to reconnect at once. */
   async #runAttempt(signal: AbortSignal): Promise<Problem | undefined> {
     const { address, secretFolder } = this.options
     const secret = secretFolder === undefined ? {} : await readSecret(secretFolder)

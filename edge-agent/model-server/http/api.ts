@@ -44,7 +44,7 @@ export interface OpenInferenceOptions {
   readonly tokens?: BearerTokens | undefined
   /** If absent, no model file can be downloaded. */
   readonly tfliteDownloads?: TfliteDownloads
-  /** If it returns false, the request gets status 403. */
+  /** Whether the served version may answer a request for `path`. If not, the response has status 403. */
   readonly admits?: (path: string, serving: ActiveModel) => boolean
   /** Called for each successful inference, before the response is sent. */
   readonly onInference?: (completed: CompletedInference) => void

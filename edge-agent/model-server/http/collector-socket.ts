@@ -1,5 +1,5 @@
-// Serves predictions to the machine's own collector, but only from versions that the guard admits. The socket needs no
-// token, and another program on the agent's port cannot answer in its place.
+// Serves predictions to the machine's own collector, but only from versions that the VersionGuard admits. Unlike the
+// agent's TCP port, this Unix socket needs no token, and another program cannot take it over and pose as the agent.
 import { createServer } from 'node:http'
 
 import { getRequestListener } from '@hono/node-server'

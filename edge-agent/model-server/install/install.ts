@@ -67,7 +67,7 @@ async function ensureInstalled(
     const localOverride = await readOverride(store, model)
     const serving = catalog.trusted(model)
     const isActive = serving?.thread.alive === true && isSame(serving, model)
-    // With a guard, installVersion sets this field after reading the manifest. Clearing it here would make it flicker.
+    // With a guard, installVersion sets `heldSinceUnixMs` later. Clearing it here would make the reported hold flicker.
     if (isActive || !context.guard)
       catalog.updateDetails(model, { heldSinceUnixMs: localOverride.heldSinceUnixMs ?? 0 })
     if (isActive) {

@@ -1,4 +1,4 @@
-// Lets the owner of a machine overrule the hub. Only a site has a guard, because a node's owner runs the hub.
+// Lets a site's owner overrule the hub's choice of version. Cluster nodes need no guard, as their owner runs the hub.
 import { parsePayload, peekPayload } from '#federation/artifact/dsse.ts'
 import { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import { tryCall } from '#util/attempt.ts'
@@ -9,7 +9,7 @@ import type { ActiveModel, Catalog } from './catalog.ts'
 export interface VersionGuard {
   /** The Unix socket on which the machine's own collector gets its predictions. */
   readonly socket: string
-  /** Aborts when the result of `holds` or `keeps` may have changed. The property then has a new signal. */
+  /** Aborts when the result of `holds` or `keeps` may have changed. Read the property again to get the next signal. */
   readonly changed: AbortSignal
   /** Called once, before any model is loaded. */
   watch(catalog: Catalog): void
@@ -22,8 +22,9 @@ export interface VersionGuard {
 }
 
 /**
- * Like `checkManifest`, for a version on disk. A held version needs no signature, because the owner has accepted its
- * digest. After a key rotation, the hub re-signs only the versions that it still wants, so a check would end the hold.
+ * Like `checkManifest`, for a version on disk. Skips the signature check if the guard holds the version, because the
+ * owner has accepted its digest. The check would fail after a key rotation: the hub re-signs only the versions that
+ * it still wants served.
  */
 export function checkStoredManifest(
   envelope: Uint8Array,
