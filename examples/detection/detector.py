@@ -78,7 +78,7 @@ class Detector(nn.Module):
         boxes = self.decode(outputs["bbox_regression"])
         boxes, scores, labels = select_best(boxes, scores, labels, CANDIDATES)
         boxes, scores, labels = select_best(boxes, scores * is_unsuppressed(boxes, labels), labels, DETECTIONS)
-        # Actuators and twins read the first output.
+        # `count` is the first output, because actuators and twins read only that one.
         count = (scores >= MIN_SCORE).float().sum(-1, keepdim=True)
         return {"count": count, "boxes": boxes, "scores": scores, "labels": labels}
 

@@ -22,7 +22,7 @@ export class City {
   readonly #log: (line: string) => void
   readonly #entries = new Map<string, Entry>()
   readonly #alerts = new Map<string, AlertState>()
-  /** Districts whose node has stored all past readings. The first prediction for a current reading shows that. */
+  /** Districts whose node has stored all past readings. We assume so once the node sends an up-to-date prediction. */
   readonly #caughtUp = new Set<string>()
   /** Twins of an earlier connection that the current one has not repeated yet. */
   #unconfirmed = new Set<string>()
@@ -162,7 +162,7 @@ function getDistrictState(
 ): DistrictView['state'] {
   if (twins.some(({ stale }) => stale)) return 'unreachable'
   if (!forecast || !detection) return 'waiting'
-  // Old predictions do not mean `silent` yet: training needs no new readings, and may delay a small node's predictions.
+  // Check for training before `silent`. Training can delay a small node's predictions, and needs no new readings.
   if (!isTrained(forecast.modelVersion) || !isTrained(detection.modelVersion))
     return hasHistory ? 'training' : 'collecting'
   if (forecast.isStale || detection.isStale) return 'silent'

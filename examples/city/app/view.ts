@@ -30,7 +30,7 @@ export interface DistrictView {
   readonly detectorVersion: number | undefined
 }
 
-/** Each field counts the districts that have finished a step. Twins do not say in which round a campaign is. */
+/** Training progress, as the number of districts that have finished each step. Twins do not tell the current round. */
 export interface TrainingView {
   readonly history: number
   readonly forecast: number
