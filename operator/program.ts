@@ -14,7 +14,7 @@ export interface Dependencies {
   readonly random: () => number
 }
 
-/** Short, so that a test whose requests hang still ends within two minutes. */
+/** Timeout for the API requests of `helm test`. It is short, so that the test ends within two minutes if they hang. */
 const HELM_TEST_REQUEST_MS = 15_000
 
 export function createProgram(dependencies: Dependencies): Command {

@@ -1,5 +1,5 @@
-// The operator copies the fields of EdgeModels and actuators one by one, so it could omit a new one. These tests show
-// that an edit changes what the operator sends or reports. They do not show that the receiver follows it.
+// The operator copies the fields of EdgeModels and actuators one by one, so a new field could be forgotten. These tests
+// check that editing a field changes what the operator sends or reports, but not that the receiver acts on the change.
 import { expect, it } from 'vitest'
 import * as z from 'zod'
 import { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
@@ -15,7 +15,7 @@ interface Schema {
   readonly properties?: Readonly<Record<string, Schema>>
   readonly items?: Schema
 }
-/** For each field, two values. The first values of all fields form the spec before the edit. */
+/** Maps each field to its value before the edit and its value after the edit. */
 type Edits = Readonly<Record<string, readonly [unknown, unknown]>>
 
 const MODEL_EDITS: Edits = {

@@ -24,7 +24,7 @@ export function evaluateCollecting(
   const { nodes = [], sites = [] } = Object.groupBy(selected, ({ site }) => (site ? 'sites' : 'nodes'))
   if (nodes.length === 0 && sites.length > 0) return evaluateSites(sites)
   const ofNodes = evaluateNodes(profile, nodes, collection)
-  // Ignore sites without a collector here, because the profile may select them only for a data set of files.
+  // Ignore sites without a collector here. The profile may select them only for their files, which need no collector.
   return ofNodes.status === 'True' && sites.some(({ site }) => site?.collector === 'Failing')
     ? evaluateSites(sites.filter(({ site }) => site?.collector))
     : ofNodes

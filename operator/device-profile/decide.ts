@@ -43,7 +43,7 @@ export function decide(observed: Observation): Decision {
   const { now, profile, nodes } = observed
   const selected = selectNodes(profile.spec, profile.namespace, nodes)
   if (observed.isNamespaceTerminating) return decideTermination(observed, selected)
-  // A site runs its owner's collector, and no pod of this profile.
+  // Sites get no collector pod from this profile, because a site's owner configures its collector.
   const matching = profile.spec.includeSites ? selected.filter(({ site }) => !site) : selected
   const desired = getDesiredCollection(observed)
   const conditions: ConditionInput[] = [{ type: 'Ready', ...evaluateNodeMatch(selected) }]

@@ -47,7 +47,7 @@ export interface RolloutTarget {
   versions: readonly ModelVersion[]
   serving: readonly NodeView[]
   heldByLabel: readonly string[]
-  /** Whether the hub may not know yet that the node serves this model, and so has nothing to report about its agent. */
+  /** Whether the hub may not know yet that the node serves this model. If so, a missing agent state is not a fault. */
   isUnplanned?: (node: string) => boolean
 }
 
@@ -99,7 +99,7 @@ export function summarizeAgents(
 export function listAgentIssues({ behind, disconnected, blocked }: AgentSummary): AgentIssue[] {
   const all = [...behind, ...disconnected, ...blocked]
   if (all.length <= MAX_LISTED) return all
-  // Many offline or loading nodes would otherwise push every failure out of the list.
+  // The list will be truncated, so put failures before benign issues such as offline or loading nodes.
   const isBenign = ({ reason }: AgentIssue): number => Number(BENIGN_REASONS.includes(reason))
   return all.sort((a, b) => isBenign(a) - isBenign(b))
 }

@@ -71,7 +71,10 @@ export function buildSourceConditions(observed: ModelView, hasState: boolean): C
   return [{ ...(state ? toCondition(state) : IMPORTING), type: TYPE }]
 }
 
-/** Returns SourceCurrent=False if the ConfigMap's file has changed. Without the hub's state, keeps the last result. */
+/**
+ * Returns SourceCurrent=False if the file in the model's source ConfigMap has changed. While the hub's state is
+ * unknown, returns the previous condition.
+ */
 export function buildChangedFileConditions({ hub, model }: ModelView, hasState: boolean): ConditionInput[] {
   const { source } = model.spec
   const configMap = source && parseConfigMapUri(source.storageUri)
@@ -83,7 +86,7 @@ export function buildChangedFileConditions({ hub, model }: ModelView, hasState: 
   }
   const file = hub.state.changedFile
   if (file?.sourceId !== getSourceId(source)) return []
-  // If source.digest names another file, advise changing the digest. A new revision alone would be rejected.
+  // If source.digest does not match the changed file, advise a new digest. A new revision alone would be rejected.
   const edit =
     (source.digest ?? file.digest) === file.digest
       ? `revision to ${file.unusedRevision}`

@@ -192,8 +192,9 @@ function recoveryEvents(before: EdgeModelStatus | undefined, { history }: EdgeMo
 }
 
 /**
- * Omits the metric of a version from a refit (see REFIT_ANNOTATION), which holds out too few samples for a score. The
- * campaign may have been deleted, so a metric that the previous status omitted for this version stays omitted.
+ * Returns the latest version's metric, unless a refit trained that version. A refit (see REFIT_ANNOTATION) holds out
+ * too few samples for a score. A version's metric stays omitted once the status has omitted it, because the refit's
+ * campaign may have been deleted since.
  */
 function buildMetricStatus(
   { refits = [], model: { status } }: Observation,

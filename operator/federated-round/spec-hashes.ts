@@ -1,5 +1,5 @@
-// Short hashes of the parts of a spec, by which a later edit is recognized. Pure. They are stored in statuses and pods,
-// so a change of their input would report edits that nobody made.
+// Short hashes of the parts of a spec, used to detect later edits. Pure. Statuses and pods store these hashes, so do
+// not change what is hashed: after an upgrade, the operator would report edits that nobody made.
 import { hash } from 'node:crypto'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
@@ -9,7 +9,7 @@ import { toSortedJson } from '#util/sorted-json.ts'
 
 const hashValue = (value: unknown): string => hash('sha256', toSortedJson(value)).slice(0, 8)
 
-/** Omits `suspend`, which a restore sets on ended campaigns. Applying their manifests again is then not an edit. */
+/** Hashes each field except `suspend`. A restore suspends ended campaigns, and undoing that is not an edit. */
 export const hashFields = memoize((spec: FederatedRoundSpec): Record<string, string> => {
   const fields = Object.entries<unknown>(spec).filter(
     ([name, value]) => name !== 'suspend' && value !== undefined,

@@ -19,7 +19,7 @@ export interface ModelView {
   uid: string
   admitted: 'Yes' | 'NotYet' | 'Refused'
   message: string
-  /** Why the model is not admitted, if the user may have to act. An example is SourceUnreachable. */
+  /** Why the model is not admitted, such as SourceUnreachable. Set only if the user may have to act. */
   blocker?: string | undefined
   /** State of the agents that serve the model; undefined while the hub is unreachable. */
   agents: AgentState[] | undefined
@@ -27,7 +27,7 @@ export interface ModelView {
   ignoresRollout?: boolean
   /** The UID that versions are signed for, if the EdgeModel's status has one. It differs after an adoption. */
   signedUid?: string | undefined
-  /** The campaign that spec.retraining copies. */
+  /** The name of the campaign that the model's spec.retraining uses as the template for retrainings. */
   retrainsFrom?: string
   data?: ModelDataConfig
   /** The numeric columns without a scale; empty if the model names no columns. Absent if there is nothing to scale. */

@@ -1,4 +1,4 @@
-// Decides which of the nodes that `helm test` selects must pass it. Pure.
+// Decides which nodes `helm test` runs on, which it skips, and which make it fail. Pure.
 import type { LabelSelector } from '#crds/common/kubernetes.ts'
 import { classifyReadiness } from '#crds/problems/nodes/classify.ts'
 import { toStatusCause } from '#crds/problems/nodes/describe.ts'
@@ -24,7 +24,7 @@ export interface NodeChoice {
 const FAULT_TAINT = 'node.kubernetes.io/'
 const HOSTNAME = 'kubernetes.io/hostname'
 
-/** A faulty node fails the test, unless enough others are usable. A large fleet always has some that are offline. */
+/** A faulty node fails the test only if too few others are usable, because a large fleet always has offline nodes. */
 export function chooseNodes(
   all: readonly NodeView[],
   { selector, tolerations, trainers }: TestSelection,

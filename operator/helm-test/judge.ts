@@ -79,7 +79,7 @@ function checkPods({ nodes, pods }: TestState): Step {
     if (writer?.state?.running) return []
     return [`${node}: ${describePod(pod)}${lacksImage(pod) ? ` ${IMAGE_REMEDY}` : ''}`]
   })
-  // Give up only when all remaining nodes lack the image, so that the result does not blame a pod that is starting.
+  // Give up only if every node with a problem lacks the image. Otherwise we could blame a pod that is merely starting.
   const isFinal = nodes.filter((node) => lacksImage(byNode.get(node))).length === problems.length
   return problems.length > 0 ? { problems, isFinal } : 'Each node has generated its data.'
 }

@@ -1,4 +1,4 @@
-// Runs the test's program on scripted objects, with a clock that only its waits advance.
+// Runs the program behind `helm test` against fake Kubernetes objects. Time advances only when the program waits.
 import { expect, it } from 'vitest'
 import { HELM_TEST_NAME, LABELS } from '#crds/common/names.ts'
 import type { KubeClient } from '../kube/api.ts'
@@ -36,7 +36,7 @@ const HEALTHY = {
   model: { versions: [{ version: 1 }] } as object,
   campaign: COMPLETED as object,
   failingReads: 0,
-  /** The pods of the first three seconds. */
+  /** If set, replaces `pods` for the first three seconds. */
   earlyPods: undefined as object[] | undefined,
 }
 

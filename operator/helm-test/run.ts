@@ -22,9 +22,9 @@ export interface HelmTestContext {
 
 type Subject = Pick<TestState, 'nodes' | 'trainers' | 'isServed'>
 
-/** A step may take this long. A test that fails at one step thus ends within two minutes. */
+/** Time limit for each step. It is short enough that a test that gets stuck still ends within two minutes. */
 const STEP_TIMEOUT_MS = 75_000
-/** Helm stops waiting after five minutes by default, and would then show no cause. */
+/** Time limit for the whole test. It is below Helm's default of five minutes, after which Helm would show no cause. */
 const TEST_TIMEOUT_MS = 240_000
 const POLL_MS = 1000
 const MAX_LISTED_NODES = 20

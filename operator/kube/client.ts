@@ -154,7 +154,10 @@ async function getObject<T extends KubeObject>(
   }
 }
 
-/** Requests a Table, not the metadata, in which `kubectl apply` stores a copy of the whole object as an annotation. */
+/**
+ * Gets the resourceVersion without downloading the object, by requesting the Table format. A metadata-only request
+ * could be as large as the object, because `kubectl apply` stores a copy of the whole object in an annotation.
+ */
 async function getResourceVersion(
   context: Context,
   type: ResourceType<KubeObject>,

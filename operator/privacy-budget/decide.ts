@@ -56,7 +56,7 @@ export function decideBudget(observed: BudgetObservation): Outcome<PrivacyBudget
   }
 }
 
-/** Warns of uncounted or unconfirmed rounds. Each condition is False or absent, and blocks nothing. */
+/** Returns a False condition if the account has uncounted rounds, and another for unconfirmed ones. Both only warn. */
 function buildGapConditions({ budget, models }: BudgetObservation): ConditionInput[] {
   if (isTooNew(budget)) return []
   const gaps = [

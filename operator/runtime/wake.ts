@@ -40,11 +40,11 @@ type Labels = Readonly<Record<string, string>>
 const BATCH_DELAY_MS = 5_000
 const POD_BATCH_DELAY_MS = 1_000
 /**
- * All Sites change at once when a campaign is offered, and each reconcile that a Site causes reads all of them.
- * Without batches, the work would grow with the square of their number.
+ * How long to batch changes of Sites. All Sites change at once when a campaign is offered, and each resulting reconcile
+ * reads all Sites. Without batching, the work would grow with the square of the number of Sites.
  */
 const SITE_BATCH_DELAY_MS = 1_000
-/** How long after losing the hub to update the profiles' status. A hub that merely restarts is usually back by then. */
+/** Delay between losing the hub and updating the profiles' status. A restarting hub is usually back by then. */
 const HUB_OUTAGE_MS = 15_000
 
 /** Enqueues every object, then subscribes to the caches. Returns the unsubscribe function. */

@@ -51,8 +51,8 @@ export function listAssignments(
   return {
     assignments: running.flatMap((campaign) => assign(sources, campaign, node) ?? []),
     running: running.map(({ uid }) => uid),
-    // Only sites with a collector need the models. Send them also before a site's first report, because a readmitted
-    // site would otherwise conclude that its models are gone.
+    // Only sites with a collector need the list of models. Also send it to a site that has not reported yet, because
+    // a readmitted site would conclude from an empty list that its models are gone.
     models: site.status?.version === undefined || site.status.collects ? listModels(sources, node) : [],
   }
 }
@@ -133,7 +133,7 @@ function buildTerms(
   }
 }
 
-/** @param labelLog the name by which the site finds the table of `labelsFrom` */
+/** @param labelLog the name of the site's data set that supplies the labels. It replaces the paths in `labelsFrom`. */
 export function withoutPaths(
   { hostPath: _path, files: _files, labels, labelsFrom, ...settings }: NodeDataset,
   labelLog?: string,

@@ -160,7 +160,7 @@ async function correctCharge(context: Context): Promise<void> {
   const [, ...args] = execFileSync('sh', ['-fc', `printf '%s\\n' ${command}`], { encoding: 'utf8' })
     .trim()
     .split('\n')
-  // A stale patch must fail, such as one that was printed before a restore raised the entry's `knownSpent`.
+  // A patch built from an older account must fail. For example, a restore may have raised `knownSpent` since then.
   for (const knownSpent of [0, undefined]) {
     const entries = budget.account!.entries.map((entry) => ({ ...entry, knownSpent }))
     const stale = `--patch=${buildCorrection({ ...budget.account!, entries })}`

@@ -13,7 +13,7 @@ import type { NodeDataset, ModelDataConfig } from '../training-pod/dataset-confi
 export interface Candidate extends RateLimits {
   node: NodeView
   dataset: NodeDataset
-  /** The name of the data set with the labels, if that is another one. */
+  /** The name of the data set that supplies the labels, if they are not in `dataset` itself. */
   labelLog?: string
   /** The same object for all nodes of a profile. */
   link?: Link
@@ -60,7 +60,7 @@ export function findCandidates(
   return found.sort((a, b) => compareNames(a.node.name, b.node.name))
 }
 
-/** A site has readings only if it reports a collector, and never has a camera's frames. */
+/** False if the data set needs collected readings and the site has no collector. Sites never collect camera frames. */
 function mayHaveData({ site }: NodeView, { collected, frames, labelsFrom }: NodeDataset): boolean {
   if (!site || !(collected ?? labelsFrom?.table?.collected)) return true
   return site.collector !== undefined && !frames

@@ -1,4 +1,4 @@
-// Adds to the condition of a running round the disconnected nodes that it waits for. Pure.
+// Extends the condition of a running round with the disconnected nodes that the round is waiting for. Pure.
 import { describeDisconnected } from '#crds/problems/campaign/disconnected.ts'
 import { MAX_NAMED_NODES } from '#crds/problems/details.ts'
 import { type ConditionState, formatTimestamp } from '#operator/runtime/conditions.ts'
@@ -9,7 +9,7 @@ export function withDisconnectedNodes(
   { hub, now, campaign }: Observation,
 ): ConditionState {
   const report = hub.kind === 'known' ? hub.state.disconnected : undefined
-  // Check the time here, because the hub sends no change when this wait expires while other nodes are still working.
+  // The report may have expired. While other nodes are still working, the hub sends no update when the wait ends.
   if (!report || report.untilUnixMs <= now) return state
   const disconnected = {
     nodes: report.nodes.slice(0, MAX_NAMED_NODES),

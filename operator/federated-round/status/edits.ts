@@ -23,17 +23,20 @@ export function checkOutdatedPods({ campaign, pods, edgeControllers }: Observati
   return names.length === 0 ? undefined : campaignProblem('PodsOutdated', names.sort())
 }
 
-/** Returns the outdated pods that cannot run. Replacing them loses no work, and the edit is probably a fix. */
+/**
+ * Returns the pods that cannot run and were created before an edit of their settings. The edit is probably meant to fix
+ * them, and replacing them loses no work.
+ */
 export const findRepairablePods = ({ campaign, pods }: Observation): PodView[] =>
   pods.filter((pod) => pod.reason !== '' && lacksEdit(pod, hashPodSettings(campaign.spec)))
 
-/** Adds to the status of an ended campaign the hashes of its last spec, and a warning if the spec now differs. */
+/** Stores hashes of an ended campaign's final spec in its status, and adds a warning if the spec was edited since. */
 export function withIgnoredEdits(observed: Observation, status: FederatedRoundStatus): FederatedRoundStatus {
   const { campaign, model, now } = observed
   const { generation, spec, name } = campaign
   const current = hashFields(spec)
   const { finalSpec: stored = current, observedGeneration = generation } = campaign.status ?? {}
-  // A spec that differs without a new generation was not edited: an upgraded CRD or a restore has added defaults.
+  // Without a new generation, a differing spec is not a user's edit. A CRD upgrade or a restore has added defaults.
   const mayBeEdited = generation > observedGeneration || findCondition(campaign, TYPE) !== undefined
   const finalSpec = mayBeEdited ? stored : current
   const fields = Object.keys({ ...finalSpec, ...current })

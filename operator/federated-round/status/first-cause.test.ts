@@ -1,4 +1,4 @@
-// Tests that a condition names the node that causes it, and that the ATTENTION column says the same in fewer words.
+// Tests that a condition names the node at fault, and that the ATTENTION column says the same in fewer words.
 import { describe, expect, it } from 'vitest'
 import { findCondition } from '#crds/common/find-condition.ts'
 import { summarizeCampaign } from '#crds/problems/attention/attention.ts'

@@ -59,7 +59,7 @@ export function findFirstIssue(
     .sort((a, b) => rankCause(a) - rankCause(b))[0]
 }
 
-/** Returns a message suffix. */
+/** Returns the issue as a suffix for a message, or an empty string if there is no issue. */
 export const formatIssue = (issue: NodeIssues[number] | undefined): string =>
   issue ? `; ${describeIssue(issue)}` : ''
 

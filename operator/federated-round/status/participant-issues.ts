@@ -60,9 +60,9 @@ export const listParticipantIssues = memoize((observed: Observation): Participan
 })
 
 /**
- * The hub forgets a node's failure when the next round or attempt opens. A participant's failure to use its data or disk
- * stays in the status until it trains again. Otherwise it would show only between the node's report and the end of
- * each round.
+ * Maps nodes to their data or disk failures from the previous status. Each is kept until its node trains again. The
+ * hub forgets failures when the next round or attempt opens, so they would otherwise vanish from the status at the
+ * start of every round.
  */
 const findLastingFailures = memoize(({ campaign, hub }: Observation): ReadonlyMap<string, Cause> => {
   const previous = campaign.status?.participants?.filter(({ reason }) => LASTING_FAILURES.includes(reason))
@@ -185,8 +185,9 @@ function diagnoseDelay(facts: NodeFacts, round: RoundState): NodeProblem | undef
 }
 
 /**
- * A silent pod counts as starting for CONNECT_MS after its container started, or after its creation in case the node's
- * clock is wrong. A pod in a crash loop is always starting, so its last crash is reported.
+ * Classifies a pod that is not connected to the hub. It counts as starting for CONNECT_MS after its container started.
+ * The pod's creation time is checked too, because the node's clock may be wrong. A pod in a crash loop would always
+ * count as starting, so its last crash is reported.
  */
 function classifySilentPod(pod: PodView, now: number): NodeProblem {
   const times = pod.startedAt === undefined ? [] : [pod.startedAt, pod.createdAt]

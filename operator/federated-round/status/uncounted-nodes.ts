@@ -28,7 +28,7 @@ export function checkUncounted(observed: Observation, isComplete: boolean): Prob
   return { reason: 'NodesNeverCounted', message: clauses.join('; '), details: { node: nodes[0] } }
 }
 
-/** Names the first failing node. Advises a longer deadline only if other nodes may merely be slow. */
+/** Names the first failing node. Also advises a longer deadline, unless all of the nodes are known to be failing. */
 function explain(observed: Observation, nodes: readonly string[], count: number): string[] {
   const failing = listParticipantIssues(observed).filter((issue) => rankCause(issue) === 0)
   const named = failing.filter(({ node }) => nodes.includes(node))
