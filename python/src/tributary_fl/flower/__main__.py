@@ -42,7 +42,7 @@ def main() -> None:
         options.pyproject = options.pyproject and options.pyproject.absolute()
         enter_app_directory(options.app_dir)
     enter_writable_directory()
-    # Some apps load their data on import.
+    # Watch the import too, because some apps open their data files while they are imported.
     with watch_data():
         app, module_file = load_app(options.app)
     node = Node(app, read_defaults(options.pyproject, module_file), options, recording)

@@ -14,7 +14,7 @@ from itertools import chain, islice
 from pathlib import Path
 from typing import Any
 
-# Linked to the real home, to avoid new downloads. Hugging Face, PyTorch and most others use .cache.
+# Cache directories, linked to the real home to avoid new downloads. Hugging Face, PyTorch and most others use .cache.
 CACHES = (".cache", ".keras", ".torch", ".flwr", "tensorflow_datasets", "scikit_learn_data", "nltk_data")
 # Limits on the directories that are recreated in the temporary home, so that a large home does not slow the start.
 MAX_DEPTH, MAX_DIRECTORIES = 3, 2000
@@ -29,12 +29,12 @@ def enter_temporary_home(home: Path) -> None:
     for name in CACHES:
         if os.path.isdir(original / name):
             (home / name).symlink_to(original / name)
-    # Recreate the directories now, because the audit hook misses files that native code such as torch.save opens.
+    # Recreate the real home's directories now. `_copy_on_open` does not see opens by native code, such as torch.save.
     levels = (iglob(f"{escape(str(original))}/{'*/' * depth}") for depth in range(1, MAX_DEPTH + 1))
     for directory in list(islice(chain.from_iterable(levels), MAX_DIRECTORIES)):
         (home / Path(directory).relative_to(original)).mkdir(exist_ok=True)
     os.environ.setdefault("XDG_CACHE_HOME", str(original / ".cache"))
-    # A Python that the app starts needs the user's packages too.
+    # PYTHONUSERBASE lets a Python subprocess of the app find the packages that are installed in the real home.
     os.environ.update(HOME=str(home), PYTHONUSERBASE=site.getuserbase())
     for name in ("XDG_DATA_HOME", "XDG_STATE_HOME"):
         os.environ.pop(name, None)
@@ -48,7 +48,7 @@ def to_original(path: str) -> str:
 
 
 def _copy_on_open(event: str, arguments: tuple[Any, ...]) -> None:
-    """Before Python opens a file in the temporary home, recreates its directory and copies it from the real home."""
+    """Audit hook: before Python opens a file in the temporary home, copies the file there from the real home."""
     if event != "open" or isinstance(arguments[0], int):
         return
     path = os.path.abspath(os.fsdecode(arguments[0]))

@@ -16,9 +16,10 @@ from itertools import islice
 from .._process import warn
 
 IN_OPEN = 0x20
-# Linux limits a user's inotify watches. An app with more files lists their directory, which also counts as opening it.
+# Linux limits a user's inotify watches. If the data has more files, we rely on the app listing a watched directory,
+# which inotify also reports as an open.
 MAX_WATCHES = 256
-# A read must have room for a whole inotify event. The largest has a header of 16 bytes and a name of 256.
+# The read buffer must hold a whole inotify event: a 16-byte header and a name of up to 256 bytes.
 EVENT_BYTES = 272
 # What the app has done in this process: "read partition" and "opened data".
 observed: set[str] = set()
@@ -46,7 +47,7 @@ def watch_data() -> Iterator[None]:
 
 
 def check_partition() -> None:
-    """Call this only after training. An app without an evaluation has no reason to open its data before then."""
+    """Warns if the app read its partition but opened no data. Call after training, since an app may load data late."""
     if observed == {"read partition"}:
         problem = "the app read its partition, which is 0 of 1 on every node, and was not seen to open this node's data"
         warn("SamePartition", f"{problem}: load the path in TRIBUTARY_DATA")

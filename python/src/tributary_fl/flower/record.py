@@ -119,7 +119,7 @@ def record(options: argparse.Namespace) -> dict[str, Any]:
 
 def _list_outside_modules(scratch: Path) -> list[str]:
     known = tuple(f"{os.path.realpath(path)}/" for path in (scratch, sys.prefix, sys.base_prefix))
-    # An ordinary lookup would make a lazy module import its contents.
+    # Use getattr_static, because a plain getattr would make a lazily loaded module import its contents.
     files = [inspect.getattr_static(module, "__file__", None) for module in list(sys.modules.values())]
     paths = [os.path.realpath(file) for file in files if isinstance(file, str)]
     return [path for path in paths if not path.startswith(known) and "/site-packages/" not in path]
