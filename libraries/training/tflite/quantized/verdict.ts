@@ -7,21 +7,27 @@ export const QuantizationVerdict = z.object({
   state: z
     .enum(['Imported', 'Passed', 'Failed', 'Unevaluated'])
     .describe(
-      "Imported: the form is the user's own file. Passed or Failed: nodes evaluated it. Unevaluated: none did.",
+      'Imported: you supplied the quantized file. Passed or Failed: nodes evaluated the file, and it met or missed the limit. Unevaluated: no node evaluated it.',
     ),
-  offered: z.boolean().describe('False if devices get an earlier .tflite file, or none.'),
-  fallbackVersion: z.int().min(1).optional().describe('The version whose form is offered instead.'),
+  offered: z
+    .boolean()
+    .describe(
+      "Whether devices get this quantized file. If false, they get an earlier version's file, or none.",
+    ),
+  fallbackVersion: z.int().min(1).optional().describe('The version whose file devices get instead.'),
   metric: z.string().max(64).optional().describe('The metric that was compared.'),
-  float32: z.number().optional().describe('Its value for the float32 model.'),
-  quantized: z.number().optional().describe('Its value for the quantized form, on the same samples.'),
-  limit: z.number().optional().describe('The worst value that passes.'),
-  nodes: z.int().min(0).optional().describe('Nodes that evaluated the form.'),
-  samples: z.int().min(0).optional().describe('Held-out samples that were used, at most 1,024 per node.'),
+  float32: z.number().optional().describe("The metric's value for the float32 model."),
+  quantized: z.number().optional().describe("The quantized file's metric, on the same samples."),
+  limit: z.number().optional().describe('The worst value with which the quantized file passes.'),
+  nodes: z.int().min(0).optional().describe('Number of nodes that evaluated the quantized file.'),
+  samples: z.int().min(0).optional().describe('Number of held-out samples used, at most 1,024 per node.'),
   note: z
     .string()
     .max(MAX_NOTE_LENGTH)
     .optional()
-    .describe('Why nodes did not evaluate or calibrate the form, and whether it clips values.'),
+    .describe(
+      'Says why nodes did not evaluate or calibrate the quantized file, or that the file clips values.',
+    ),
 })
 export type QuantizationVerdict = z.infer<typeof QuantizationVerdict>
 
