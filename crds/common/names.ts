@@ -8,8 +8,8 @@ export const API_VERSION = `${GROUP}/${VERSION}`
 export const FINALIZER = `${GROUP}/hub-data`
 
 /**
- * The name of the objects that `helm test` creates. Helm may leave them behind, so they get no finalizer, which would
- * block an uninstall. The operator deletes their data in the hub after they are gone.
+ * The name of the objects that `helm test` creates. They get no finalizer: Helm may leave them behind, and a finalizer
+ * would then block an uninstall. Instead, the operator deletes their data in the hub once the objects are gone.
  */
 export const HELM_TEST_NAME = 'tributary-helm-test'
 
@@ -32,7 +32,10 @@ export const REASON_ANNOTATION = `${GROUP}/reason`
 /** With the value "true", nodes use the split of a retraining. Copies that 0.4.0 created lack it and keep their split. */
 export const RETRAINS_ANNOTATION = `${GROUP}/retrains`
 
-/** Marks a FederatedRound as a refit, which repeats the named campaign on nearly all samples. Its scores are hidden. */
+/**
+ * Marks a FederatedRound as a refit, which repeats another campaign on nearly all samples. The value is the other
+ * campaign's name. A refit holds out too few samples for a reliable score, so its scores are hidden.
+ */
 export const REFIT_ANNOTATION = `${GROUP}/refit-of`
 
 /** On a FederatedRound: why the center runs it, for the owners of sites. */

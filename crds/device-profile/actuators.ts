@@ -11,7 +11,7 @@ const Payload = z
   .string()
   .max(4096)
   .describe(
-    "Payload to send. {device} becomes the device's name, which is escaped in JSON. {value} becomes the predicted number or class index, and null in failSafe.",
+    "Payload to send. {device} becomes the device's name, escaped if the payload is JSON. {value} becomes the predicted number or class index. In failSafe, {value} becomes null.",
   )
 const Level = z.number().min(-1e15).max(1e15)
 
@@ -23,25 +23,27 @@ const exactlyOne = (level: string) =>
 const On = z
   .object({
     atLeast: Level.optional().describe(
-      "Threshold: a class index (from 0), the value of a single-output model, or a forecast's first step.",
+      "The device is switched on when the prediction is at least this number. The prediction is a class index (from 0), the value of a single-output model, or a forecast's first step.",
     ),
     class: Class.describe(
-      "Instead of atLeast: one of the EdgeModel's classes, or normal or anomaly for a model with reconstruct.",
+      "The predicted class that switches the device on. Name one of the EdgeModel's classes or, for an autoencoder, `normal` or `anomaly`. Set either `class` or `atLeast`.",
     ),
     payload: Payload,
   })
   .meta(exactlyOne('atLeast'))
-  .describe('Sent when the prediction reaches switchOn.atLeast, or equals switchOn.class.')
+  .describe('The command to send when the prediction reaches switchOn.atLeast, or is switchOn.class.')
 
 const Off = z
   .object({
-    below: Level.optional().describe('Threshold, as in switchOn.'),
-    class: Class.describe('Instead of below: another class, as in switchOn.'),
+    below: Level.optional().describe('A prediction less than this number switches the device off.'),
+    class: Class.describe(
+      'The predicted class that switches the device off. It must differ from switchOn.class. Set either `class` or `below`.',
+    ),
     payload: Payload,
   })
   .meta(exactlyOne('below'))
   .describe(
-    'Sent when the prediction is less than switchOff.below, or equals switchOff.class. Between the thresholds, and for other classes, the state is kept.',
+    'The command to send when the prediction is less than switchOff.below, or is switchOff.class. If a prediction triggers neither switchOn nor switchOff, the device keeps its state.',
   )
 
 const SetPoint = z
@@ -52,7 +54,9 @@ const SetPoint = z
       .string()
       .max(4096)
       .optional()
-      .describe('Payload with {value} and {device}, as in switchOn. Default: {value}.'),
+      .describe(
+        "Payload to send. {value} becomes the prediction and {device} the device's name. Default: {value}.",
+      ),
   })
   .meta(
     validations(
@@ -66,11 +70,11 @@ const SetPoint = z
 
 const FailSafe = z
   .object({
-    afterSeconds: seconds(1, 86_400).describe('Timeout for the next prediction.'),
+    afterSeconds: seconds(1, 86_400).describe('Seconds without a prediction until the payload is sent.'),
     payload: Payload,
   })
   .describe(
-    'Sent when predictions for a device time out because readings, the model or the agent are missing.',
+    'The command that puts a device into a safe state when its predictions stop, because readings, the model or the agent are missing.',
   )
 
 const BOTH = '(has(self.switchOn) && has(self.switchOff))'
@@ -81,19 +85,19 @@ const Actuator = z
     mqtt: MqttTarget.optional(),
     opcua: OpcUaTarget.optional(),
     model: ObjectName.describe(
-      "EdgeModel in the same namespace, queried through the node's agent for each new row or window. It must declare inputs.",
+      "The EdgeModel whose predictions drive the actuator. The node's agent runs it on each new row or window of rows. It must be in the same namespace and set `inputs`.",
     ),
-    dataset: ObjectName.describe('Input data set, from this profile. It must have a sensor.'),
+    dataset: ObjectName.describe("The profile's data set that feeds the model. It must set `sensor`."),
     switchOn: On.optional(),
     switchOff: Off.optional(),
     setPoint: SetPoint.optional(),
     holdSeconds: seconds(0, 86_400)
       .optional()
-      .describe('Minimum time between delivered state changes. Does not delay failSafe.'),
+      .describe('Minimum time between two switches of a device. It does not delay the failSafe payload.'),
     repeatSeconds: seconds(0, 86_400)
       .optional()
       .describe(
-        'Interval for resending the current state, set point or failSafe. 0: never. With MQTT 5, queued states expire after this time, or after 1 s with holdSeconds. Default: 30.',
+        'How often the actuator resends the current state, set point or failSafe payload. 0 means never. An MQTT 5 broker also discards a command that it has queued for this long, or for 1 s if holdSeconds is set. Default: 30.',
       ),
     failSafe: FailSafe.optional(),
   })
@@ -146,7 +150,7 @@ export const Actuators = z
   .max(16)
   .optional()
   .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
-  .describe('Devices that the nodes control with predictions on the latest readings.')
+  .describe('Commands that nodes send to devices, based on predictions for the latest readings.')
 export type Actuator = z.output<typeof Actuator>
 
 const PAYLOADS_NAME_DEVICE = ['switchOn', 'switchOff', 'setPoint', 'failSafe']

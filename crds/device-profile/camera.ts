@@ -15,7 +15,7 @@ export const CameraSource = z
       .min(1)
       .max(512)
       .describe(
-        'HTTP or HTTPS URL of a JPEG snapshot or an MJPEG stream; the response tells which. {node} expands to the node name. In the path and query, {username} and {password} expand to the keys of the Secret.',
+        'HTTP or HTTPS URL of a JPEG snapshot or an MJPEG stream. The collector detects which of the two it is. {node} expands to the node name. In the path and query, {username} and {password} expand to the values in the Secret of secretRef.',
       ),
     timeoutSeconds: seconds(1, 3600)
       .optional()
@@ -48,7 +48,7 @@ export const CameraSource = z
     ),
   )
   .describe(
-    'Reads JPEG frames from a camera over HTTP, with Basic or Digest authentication if it asks. Follows up to three redirects on the same origin.',
+    'Reads JPEG frames from a camera over HTTP. The collector uses Basic or Digest authentication if the camera asks for it, and follows up to three redirects on the same origin.',
   )
 
 export const Frames = z
@@ -64,7 +64,7 @@ export const Frames = z
     storeEverySeconds: seconds(1, 86_400)
       .optional()
       .describe(
-        'Stores one frame per camera in this time. Actuators still get every frame. If unset, all frames are stored.',
+        'Stores only one frame per camera in each interval of this many seconds. Actuators still get every frame. If unset, all frames are stored.',
       ),
     frozenAfterSeconds: seconds(0, 86_400)
       .optional()

@@ -9,7 +9,7 @@ export const HOST = String.raw`([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-
 export const SecretRef = z
   .object({ name: ObjectName.describe('Name of the Secret.') })
   .describe(
-    "Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and cameras, tls.crt and tls.key. Mounted only into collectors, which reconnect when it changes.",
+    "Secret with the credentials, in the DeviceProfile's namespace. It may have the keys username, password and ca.crt. For MQTT and cameras, it may also have tls.crt and tls.key. Only collectors mount it, and they reconnect when it changes.",
   )
   .optional()
 

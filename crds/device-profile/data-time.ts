@@ -12,9 +12,9 @@ export const TimeZone = patternString(
 
 export const DataTime = z
   .object({
-    column: ColumnName.describe('Name of the time column. Not a feature unless the EdgeModel lists it.'),
+    column: ColumnName.describe('Name of the time column. It is an input only if the EdgeModel lists it.'),
     timeOfDayColumn: ColumnName.optional().describe(
-      'Column with the time of day, such as 23:59:00, if column holds only dates.',
+      'Column with the time of day, such as 23:59:00, if time.column holds only dates.',
     ),
     format: z
       .enum([
@@ -31,7 +31,7 @@ export const DataTime = z
       ])
       .default('Auto')
       .describe(
-        'Auto: ISO 8601, dates with the year first, an English month name or dots (31.12.2026), ctime, yyyymmddhh[mm[ss]], and Unix time of 10, 13, 16 or 19 digits. DayFirst, MonthFirst: how to read 03/04/2026. Compact: 2026030100 is yyyymmddhh, never Unix time. Nanoseconds to Minutes: numbers in that unit, from any origin. Excel: serial dates, such as 46082.5. A year of two digits is from 1969 to 2068.',
+        'How times are written. Auto reads ISO 8601, ctime, yyyymmddhh[mm[ss]], and Unix time of 10, 13, 16 or 19 digits. It also reads dates that start with the year, have an English month name, or have dots (31.12.2026). DayFirst reads 03/04/2026 as 3 April, and MonthFirst as March 4. Compact reads 2026030100 as yyyymmddhh, never as Unix time. Minutes, Seconds, Milliseconds, Microseconds and Nanoseconds read a number in that unit, counted from any starting point. Excel reads serial dates, such as 46082.5. A two-digit year means 1969 to 2068.',
       ),
     pattern: patternString(
       /^([^%]|%-?[YymbBdejaAHIpMSfzZFT%])+$/,
@@ -40,7 +40,7 @@ export const DataTime = z
     )
       .optional()
       .describe(
-        'strftime pattern of the time column, such as "%y%m%d_%H%M%S", for times that no format fits. Month names are English. %Z recognizes UTC and GMT, and treats any other zone name as timeZone.',
+        'strftime pattern of the time column, such as "%y%m%d_%H%M%S". Use it if no value of time.format fits. Month names must be English. %Z recognizes UTC and GMT, and reads any other zone name as time.timeZone.',
       ),
     timeZone: TimeZone.default('UTC').describe('IANA time zone of timestamps that have no offset.'),
   })
@@ -79,7 +79,7 @@ export const Calendar = z
       'Name of a column that is 1 on Saturday and Sunday, and otherwise 0.',
     ),
     timeZone: TimeZone.optional().describe(
-      "Time zone of these columns. Default: time.timeZone, the sensor's, or UTC.",
+      "Time zone of the derived columns. Default: time.timeZone, the sensor's timeZone, or UTC.",
     ),
   })
   .meta(
@@ -98,7 +98,7 @@ export const Calendar = z
     ),
   )
   .describe(
-    "Derives input columns from each row's time. A row that combines a step has the time of the step's start. The derived columns hide stored columns of the same names. Requires time or sensor.",
+    "Derives input columns, such as the weekday, from each row's time. With stepSeconds, a row's time is the start of its step. A derived column replaces a stored column of the same name. Requires `time` or `sensor`.",
   )
 
 const INSTANT =
@@ -109,7 +109,7 @@ export const Log = z
   .object({
     completeFrom: patternString(new RegExp(`^${INSTANT}$`), 25, INSTANT_EXAMPLE)
       .optional()
-      .describe('Time from which the log is complete. If unset, there is no such limit.'),
+      .describe('Time from which the table lists all events. If unset, the period has no start.'),
     completeUntil: patternString(
       new RegExp(`^(LastRow|FileTime|${INSTANT})$`),
       25,
@@ -117,14 +117,14 @@ export const Log = z
     )
       .optional()
       .describe(
-        'Time until which the log is complete. LastRow: the time of the newest row that passes the filter in where; rows dated after the file was written do not count. FileTime: the time when the newest file was written, which copying the file may change. Default: LastRow.',
+        'Time until which the table lists all events. LastRow means the time of the newest row that `where` keeps, ignoring rows that are dated after the file was written. FileTime means the modification time of the newest file. Copying a file may change its modification time. Default: LastRow.',
       ),
     lagSeconds: seconds(0, 31_536_000)
       .optional()
-      .describe('How late a row may be entered. This is subtracted from completeUntil. Default: 0.'),
+      .describe('Longest delay until an event is entered. It is subtracted from completeUntil. Default: 0.'),
   })
   .describe(
-    "For a table from which an EdgeModel's outputs.later takes labels: the period that it covers. A sample is skipped unless the log covers all of the later.withinSeconds that follow it.",
+    "Says for which period this table lists all events. It applies if an EdgeModel's outputs[].later takes its labels from the table. A sample is used only if this period includes the whole later.withinSeconds after the sample.",
   )
 
 export const LongForm = z
@@ -139,7 +139,7 @@ export const LongForm = z
       .max(31_622_400)
       .optional()
       .describe(
-        'For tags recorded at different times: the last value of each tag within a step forms one row. If unset, only values with identical timestamps form a row.',
+        "Combines tags that are recorded at different times. Each interval of this many seconds becomes one row, with each tag's last value in the interval. If unset, only values with identical timestamps form a row.",
       ),
   })
   .meta(
@@ -150,7 +150,7 @@ export const LongForm = z
     ),
   )
   .describe(
-    "Reads files in long format, with one row per time and tag. Each tag named by the EdgeModel's inputs or the labels becomes a column. Requires time.",
+    'Reads files in long format, in which each row has one measurement: a time, a name (the tag) and a value. Each tag that is used as an input or a label becomes a column. Requires `time`.',
   )
 
 export const GroupBy = z
@@ -159,5 +159,5 @@ export const GroupBy = z
   .max(8)
   .meta({ 'x-kubernetes-list-type': 'set' })
   .describe(
-    'Columns that identify the source of a row, such as a sensor, or the patient in a label table. Rows with equal values form a group. Case, Unicode form and a trailing .0 make no difference. Not features unless the EdgeModel lists them.',
+    'Columns that say whom or what a row is about, such as a machine or a patient. For images and recordings, they are columns of the table of labels. Rows with equal values form a group. The comparison ignores case, Unicode normalization and a trailing .0. The columns are inputs only if the EdgeModel lists them.',
   )

@@ -32,7 +32,7 @@ export const DatasetLabels = z
     type: z
       .enum(['Folder', 'Table', 'LabelStudio', 'Parquet', 'Masks', 'None'])
       .describe(
-        "Folder: a directory's name is the class of its files. Table: a file lists file names and labels. LabelStudio: such a list, exported by Label Studio as JSON, JSON-MIN or CSV. Parquet: each row has an image or a recording and its labels, as on Hugging Face; this is the default for .parquet files if the model takes images or audio. Masks: each image has a PNG with the class of each pixel. None: no labels, as for an autoencoder.",
+        "Where the labels are. Folder: a directory's name is the class of its files. Table: a table lists file names and their labels. LabelStudio: a Label Studio export (JSON, JSON-MIN or CSV) has the labels. Parquet: each row has an image or a recording and its labels, as on Hugging Face. Masks: each image has a PNG with the class of each pixel. None: there are no labels, as for an autoencoder. If `labels` is unset and the model takes images or audio, .parquet files are read as type Parquet.",
       ),
     level: z
       .int()
@@ -40,12 +40,12 @@ export const DatasetLabels = z
       .max(16)
       .optional()
       .describe(
-        'Folder only: the directory that names the class. 1 is the directory directly below hostPath, and -1 is the directory that holds the file. Default: the first directory that a wildcard of files matches.',
+        "For type Folder: which directory in a file's path names its class. 1 is the directory directly below hostPath, and -1 is the directory that holds the file. By default, it is the first directory for which the glob in `files` has a wildcard.",
       ),
     file: relativePath('labels.csv')
       .optional()
       .describe(
-        'Path of a file, relative to hostPath. Type Table requires it, and reads file names and labels from it. For LabelStudio, it is the export, by default the newest one with a name such as project-1-at-2026-12-31-….json. For Masks, it lists the colors of the classes, like labelmap.txt of CVAT or label_colors.txt of CamVid.',
+        'Path of the file that describes the labels, relative to hostPath. For type Table, it is required, and lists file names and labels. For LabelStudio, it is the export; the default is the newest file with a name like project-1-at-2026-12-31-….json. For Masks, it lists the colors of the classes, like labelmap.txt of CVAT or label_colors.txt of CamVid.',
       ),
     fileColumn: z
       .string()
@@ -53,7 +53,7 @@ export const DatasetLabels = z
       .max(256)
       .optional()
       .describe(
-        'Table and LabelStudio: the column of file names. Parquet: the column of images or recordings. Default: a column with a name such as file, filename, path, image or id. If none of the listed paths exists, files are matched by name alone. A name that matches several files labels none of them.',
+        "For types Table and LabelStudio: the column that has each file's path. For Parquet: the column of images or recordings. Default: a column with a name such as file, filename, path, image or id. If none of the paths in the column exists, nodes ignore the directories and match by file name. If several files then have the same name, none of them gets the label.",
       ),
     directory: relativePath('masks')
       .optional()
@@ -66,7 +66,9 @@ export const DatasetLabels = z
       'a suffix such as _mask, using letters, digits, -, _ and .',
     )
       .optional()
-      .describe('Masks only: with _mask, the mask of a.jpg is a_mask.png. Default: a.png.'),
+      .describe(
+        "For type Masks: the suffix of a mask's file name. With _mask, the mask of a.jpg is a_mask.png. If unset, it is a.png.",
+      ),
     colors: z
       .array(
         z.object({
@@ -81,7 +83,7 @@ export const DatasetLabels = z
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['color'] })
       .optional()
       .describe(
-        "Masks only: the class of each color. Any other color is read as 255. A mask with such a color is skipped, unless the EdgeModel's ignore lists 255.",
+        "For type Masks: the class that each color stands for. A pixel with an unlisted color gets the value 255. A mask with such a pixel is skipped, unless the EdgeModel's outputs[].ignore lists 255.",
       ),
   })
   .meta(
@@ -105,4 +107,4 @@ export const DatasetLabels = z
       ),
     ),
   )
-  .describe('Makes each file a sample, an image or a recording, and says where its label is.')
+  .describe('For images or recordings: makes each file one sample, and says where its label is.')

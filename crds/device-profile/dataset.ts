@@ -97,7 +97,7 @@ const MissingValue = z
 const Report = z
   .object({
     model: ObjectName.describe(
-      "EdgeModel in the same namespace, queried through the node's agent for each new row or window. It must declare inputs and be served on the profile's nodes.",
+      "The EdgeModel whose predictions are reported. The node's agent runs it on each new row or window of rows. It must be in the same namespace, set `inputs`, and be served on the profile's nodes.",
     ),
     intervalSeconds: seconds(1, 86_400)
       .optional()
@@ -106,7 +106,7 @@ const Report = z
       ),
   })
   .describe(
-    "Sends each device's name, latest prediction and actuator state to the hub, which serves them as twins. Readings stay on the node. Requires sensor. Logits pass through a softmax. Payloads are cut to 256 characters.",
+    "Sends each device's name, latest prediction and actuator state to the hub. The hub serves this record, the device's twin, to applications. Readings stay on the node. Logits are converted to probabilities, and an actuator's payload is cut to 256 characters. Requires `sensor`.",
   )
 
 export const Dataset = z
@@ -123,7 +123,7 @@ export const Dataset = z
       .refine((path) => IS_PLAIN.test(path), `must be an absolute path ${LETTERS}`)
       .optional()
       .describe(
-        'Absolute path on every node of the profile: a file, such as /srv/x.csv, or a directory if files is set. The directory, which cannot be /, is mounted read-only into training pods. Each row is a sample; the content decides the format.',
+        "Absolute path on every node of the profile. It names a file, such as /srv/x.csv, or a directory if `files` is set. Training pods mount that directory, or the file's directory, read-only. The directory cannot be /. Each row of a table is a sample. Nodes detect the format from the content.",
       ),
     files: patternString(
       new RegExp(`^${PATTERN_PART}([/]${PATTERN_PART})*$`),
@@ -132,17 +132,17 @@ export const Dataset = z
     )
       .optional()
       .describe(
-        'Glob of the files to read, such as counts-*.csv, site=*/day=*/*.parquet or **/*.parquet. They form one table, in natural name order (2 before 10), and may differ in format. Subdirectories named key=value add a column. With labels, each file is a sample instead; **/* reads all.',
+        'Glob of the files to read in hostPath, such as counts-*.csv, site=*/day=*/*.parquet or **/*.parquet. **/* matches all files. The files form one table, and may differ in format. They are read in natural name order (2 before 10). A subdirectory named like site=north adds the column `site`. If `labels` is set, each file is one sample instead.',
       ),
     allowTrainers: z
       .boolean()
       .optional()
       .describe(
-        'If true, container trainers that the chart allows may read this data set, and could send it elsewhere. They get the named file, or with files the whole directory, and read it in their own way, so it may have any format. Default: false.',
+        'If true, the container trainers that the chart allows may read this data set. Such a trainer could send the data elsewhere. It gets the file in hostPath, or the whole directory if `files` is set. The trainer parses the data itself, so the data may have any format. Default: false.',
       ),
     labels: DatasetLabels.optional(),
     cacheSize: Quantity.optional().describe(
-      "Images and audio only: disk space on each node for a campaign's decoded samples, and as much again for the features of a frozen backbone. 0 turns both caches off. Default: 2Gi.",
+      "For images and audio: disk space on each node for caching a campaign's decoded samples. If the model's first layers are frozen, a second cache of the same size holds their output. 0 turns both caches off. Default: 2Gi.",
     ),
     labelColumns: z
       .array(ColumnName)
@@ -151,10 +151,10 @@ export const Dataset = z
       .meta({ 'x-kubernetes-list-type': 'set' })
       .optional()
       .describe(
-        "Label columns: one integer class from 0 for SoftmaxCrossEntropy, otherwise numbers. An array's name stands for all its elements. If unset, the EdgeModel's outputs name the label.",
+        "The columns that have the labels. With the loss SoftmaxCrossEntropy, name one column of integer classes, counted from 0. With other losses, the columns hold numbers. An array's name stands for all its elements. If unset, the EdgeModel's outputs[].column names the label.",
       ),
     weightColumn: ColumnName.optional().describe(
-      'Column of sample weights, from 0 to 1e12, for losses, metrics and baselines. The column is not an input by default. A weight of 0 skips the sample. A window has the weight of the row with its first label. Weights matter only among the samples of one node. The merge, scales, Balanced class weights and anomaly thresholds count samples without their weights. With privacy, metrics ignore the weights. Container trainers do not get them.',
+      'Column that says how much each sample counts in losses, metrics and baselines, from 0 to 1e12. A weight of 0 skips the sample. The column is not an input by default. A sample of several rows takes its weight from the row that supplies its label, or the first label if there are several. Weights apply only among the samples of one node. They do not affect the merging of updates, scales, Balanced class weights or anomaly thresholds. If the campaign has `privacy`, metrics ignore the weights too. Container trainers do not get the weights.',
     ),
     csv: CsvSettings.optional(),
     sqlite: SqliteSettings.optional(),
@@ -171,7 +171,7 @@ export const Dataset = z
       .meta({ 'x-kubernetes-list-type': 'atomic' })
       .optional()
       .describe(
-        'Additional strings and numbers treated as missing, such as "?", Offline or -200; quote decimals. Empty cells, NA, NaN, INF, null and similar are always missing.',
+        'Further strings and numbers that mean a missing value, such as "?", Offline or -200. Put a number with a decimal point in quotes. Empty cells, NA, NaN, INF, null and similar are always missing.',
       ),
     rename: z
       .record(z.string().max(256), ColumnName)
@@ -183,7 +183,7 @@ export const Dataset = z
       .meta({ maxProperties: 8 })
       .optional()
       .describe(
-        'Keeps only the rows that have one of the listed values in each of these columns, such as { Quality: [Good] }. Case and a trailing .0 make no difference. Cells are compared before the replacements in columns[].values. With longForm, the rows that do not match count as bad readings.',
+        'Filters the rows. Maps each column to its allowed values, such as { Quality: [Good] }. A row is kept only if it matches in every listed column. The comparison ignores case and a trailing .0, and happens before columns[].values replaces any cell. With longForm, a row that does not match counts as a bad reading of its tag.',
       ),
     time: DataTime.optional(),
     calendar: Calendar.optional(),
@@ -203,7 +203,7 @@ export const Dataset = z
       .max(1_000_000)
       .optional()
       .describe(
-        'Statistics tasks suppress the bins, categories and groups that have fewer rows than this on a node. A campaign can raise this floor but not lower it. Default: 10.',
+        'In a Statistics task, a node does not report a bin, category or group that has fewer rows than this. A campaign can raise this minimum but not lower it. Default: 10.',
       ),
   })
   .meta(

@@ -19,7 +19,7 @@ export const DeviceProfileSpec = z
       .boolean()
       .optional()
       .describe(
-        "If true, nodeSelector also matches the Sites that allow this namespace. A site has its own paths for each data set, and runs only the sensors and actuators of its owner's profile. Default: false.",
+        "If true, nodeSelector also matches the Sites that allow this namespace. A site's owner chooses the paths of each data set. A site runs only the sensors and actuators that its owner has configured, not those of this profile. Default: false.",
       ),
     datasets: z
       .array(Dataset)
@@ -59,7 +59,7 @@ const countsByReason = (what: string) =>
     .optional()
     .meta({ maxProperties: 64 })
     .describe(
-      `${what}, by reason, since the connected collectors started. Updated at least whenever a count doubles.`,
+      `${what}, counted by reason. Each connected collector counts from its start. A count may lag, but is updated at least whenever it doubles.`,
     )
 
 export const MAX_PROBLEM_NODES = 50
@@ -73,7 +73,7 @@ const sourceFields = {
 }
 
 const LOST_READINGS =
-  'Readings lost since the connected collectors started: invalid, late, or without space. Updated at least whenever a count doubles.'
+  'Number of readings that were dropped because they were invalid or late, or because there was no space. Each connected collector counts from its start. The number may lag, but is updated at least whenever it doubles.'
 
 const collectorFields = {
   expectedCollectors: count('Ready nodes that should run a collector.').optional(),
@@ -116,7 +116,7 @@ const collectorFields = {
           .string()
           .max(64)
           .describe(
-            "FailSafe, a reason that the collector reports, its pod's reason, NodeNotReady or NodeUnreachable.",
+            'FailSafe, NodeNotReady, NodeUnreachable, or a reason that the collector or its pod reports.',
           ),
         message: z.string().max(512).describe('Details.'),
       }),

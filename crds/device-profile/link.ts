@@ -53,20 +53,20 @@ const Technology = z
     ),
   )
   .describe(
-    'WiFi (12500k, 10 ms of latency) and NBIoT (2500, 10 s) have a default bandwidth; Ethernet, LTE and 5G need bandwidth. ZigBee, BLE and LoRaWAN are rejected: make such devices sensors of a gateway.',
+    'The kind of link: WiFi, NBIoT, Ethernet, LTE or 5G. WiFi implies 12500k bytes per second and 10 ms of latency, and NBIoT 2500 bytes per second and 10 s. For the others, you must set `bandwidth`. ZigBee, BLE and LoRaWAN cannot carry training and are rejected. Connect such devices as sensors of a gateway node.',
   )
 
 export const Link = z
   .object({
     technology: Technology.optional(),
     bandwidth: Quantity.optional().describe(
-      'Bandwidth in bytes per second, such as 1250k for 10 Mbit/s; in each direction unless uploadBandwidth is set. Required unless technology is WiFi or NBIoT.',
+      'Bandwidth in bytes per second, such as 1250k for 10 Mbit/s. It applies in each direction unless uploadBandwidth is set. Required unless `technology` is WiFi or NBIoT.',
     ),
     uploadBandwidth: Quantity.optional().describe(
       'Bandwidth from the node to the hub, in bytes per second. Defaults to bandwidth.',
     ),
     bytesPerDay: Quantity.optional().describe(
-      "Each node's data allowance for the rounds of all campaigns and for rollouts, downloads and uploads together, such as 50M. A node is asked again only when its allowance permits. Unlimited if unset.",
+      'Bytes that each node may download and upload per day in total, such as 50M. The rounds of all campaigns count, and so do rollouts. A round asks a node to train only if enough of this allowance is left. Rollouts never wait for it. Unlimited if unset.',
     ),
   })
   .meta(

@@ -40,10 +40,10 @@ export const Microcontrollers = z
     )
       .optional()
       .describe(
-        "Address to listen on and to announce, such as the one that each node has in its device network. Requires the chart value collector.hostNetwork. If unset, nodes announce the node's address, and HTTP listens on all interfaces.",
+        'The address on which each node offers downloads, and which it announces to devices. Use it if every node has the same address in its own device network. Requires the chart value collector.hostNetwork. If unset, each node announces its node address, and HTTP listens on all interfaces.',
       ),
   })
   .meta(validations(rule('has(self.coapPort) || has(self.httpPort)', 'set coapPort, httpPort or both')))
   .describe(
-    'Offers the .tflite form of models to devices. Downloads are neither authenticated nor encrypted; devices verify the signature.',
+    'Lets devices download the .tflite files of models from their node. Downloads are neither authenticated nor encrypted, so devices must verify the signature.',
   )

@@ -16,7 +16,7 @@ const ClientId = patternString(
 )
   .optional()
   .describe(
-    'MQTT client ID; {node} expands to the node name. A broker allows one connection per ID, so each sensor on each node needs its own; actuators can share one. If unset, generated from the node, DeviceProfile and connection.',
+    'MQTT client ID. {node} expands to the node name. A broker allows one connection per ID, so each sensor on each node needs its own ID. Actuators can share an ID. If unset, the ID is derived from the node, the DeviceProfile and the connection.',
   )
 
 /** CEL check that a placeholder occurs at most once and fills a whole topic level. */
@@ -41,13 +41,13 @@ export const MqttSource = z
   .object({
     address: MqttAddress,
     topic: Topic.describe(
-      'Topic filter; + and # are wildcards. {device} captures the device name, and {property} the property of a single-value message. With format JPEG, {label} captures the class of a frame. {node} expands to the node name, so nodes that share a broker each get their own devices. A $share/GROUP/ prefix creates a shared subscription.',
+      "Topic filter, in which + and # are wildcards. The topic level that you write as {device} gives the device's name. For a message with a single value, {property} gives the property's name. With format JPEG, {label} gives the frame's class. {node} expands to the node's name, so that nodes that share a broker each get their own devices. The prefix $share/GROUP/ creates a shared subscription.",
     ),
     clientId: ClientId,
     sessionExpirySeconds: seconds(0, 2_592_000)
       .optional()
       .describe(
-        "How long the broker queues QoS 1 messages while the collector is disconnected. Defaults to 3600, or 0 if the broker rejects persistent sessions. With 0 the collector uses a clean session and QoS 0. With MQTT 3.1.1 the broker's own expiry applies.",
+        'How long the broker queues QoS 1 messages while the collector is disconnected. The default is 3600, or 0 if the broker rejects persistent sessions. With 0, the collector uses a clean session and QoS 0. An MQTT 3.1.1 broker uses its own expiry time instead.',
       ),
     secretRef: SecretRef,
   })
@@ -104,7 +104,7 @@ export const MqttAnnouncement = z
       256,
       'a topic without +, # and placeholders other than {node}',
     ).describe(
-      'Topic of the retained message. {node} expands to the node name; nodes that share a broker need it.',
+      'Topic of the retained message. {node} expands to the node name. If nodes share a broker, the topic must contain {node}.',
     ),
     clientId: ClientId,
     secretRef: SecretRef,

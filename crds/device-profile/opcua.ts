@@ -13,7 +13,7 @@ const opcUa = {
     .enum(['SignAndEncrypt', 'Sign', 'None'])
     .default('SignAndEncrypt')
     .describe(
-      'Security mode. With Sign, traffic can be read in transit; with None, also modified. The policy is Basic256Sha256, Aes256_Sha256_RsaPss or Aes128_Sha256_RsaOaep, whichever the server offers.',
+      'Security mode. With Sign, others on the network can read the traffic. With None, they can also modify it. The security policy is Basic256Sha256, Aes256_Sha256_RsaPss or Aes128_Sha256_RsaOaep, whichever the server offers.',
     ),
   secretRef: SecretRef,
 }
@@ -21,7 +21,7 @@ const opcUa = {
 export const OpcUaSource = z
   .object(opcUa)
   .describe(
-    'Reads from a PLC or other OPC UA server. The field of each property is a node ID, such as ns=2;s=Speed or nsu=urn:press;s=Speed.',
+    "Reads from a PLC or other OPC UA server. Set each property's `field` to an OPC UA node ID, such as ns=2;s=Speed or nsu=urn:press;s=Speed.",
   )
 
 export const OpcUaTarget = z
@@ -32,7 +32,7 @@ export const OpcUaTarget = z
       256,
       'a node ID, such as ns=2;s=Speed',
     ).describe(
-      "OPC UA node to write, such as ns=2;s=Valve or nsu=urn:press;s=Valve. The payload is converted to the node's type.",
+      "ID of the OPC UA node to write, such as ns=2;s=Valve or nsu=urn:press;s=Valve. The payload is converted to that OPC UA node's data type.",
     ),
   })
   .describe('Writes to a PLC or other OPC UA server.')

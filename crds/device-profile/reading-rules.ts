@@ -12,12 +12,12 @@ export const BAD_READING_FIELDS = {
     })
     .meta(validations(ORDERED_RANGE))
     .optional()
-    .describe('A reading outside this range is missing. The range applies before any scale.'),
+    .describe('A reading outside this range counts as missing. It is checked before `scale` applies.'),
   whenMissing: z
     .enum(['Skip', 'Hold'])
     .optional()
     .describe(
-      "What happens after a bad reading. Skip: the last good value is no longer carried forward, and a sample without a value is skipped unless the EdgeModel's field missing fills it. Hold: the last good value is still carried forward, up to carryForwardSeconds. Default: Skip.",
+      "Whether the last good value is still reused after a bad reading, such as one outside validRange. Hold: the value is reused for up to carryForwardSeconds. Skip: the value is not reused. A sample that then lacks the value is skipped, unless the EdgeModel's `missing` imputes one. Default: Skip.",
     ),
 }
 
@@ -35,9 +35,9 @@ export const CellValue = z
   .meta({ 'x-kubernetes-int-or-string': true, maxLength: 256 })
 
 const Replacement = z.object({
-  text: z.string().max(256).describe('The cell, in quotes. Case and a trailing .0 make no difference.'),
+  text: z.string().max(256).describe('The text to replace, in quotes. Case and a trailing .0 are ignored.'),
   value: CellValue.describe(
-    'The class, category or number that is read instead. Quote decimals, yes and no.',
+    'The class, category or number to use instead. Put decimals, yes and no in quotes.',
   ),
 })
 
@@ -48,7 +48,7 @@ const Column = z
       .min(1)
       .max(256)
       .describe(
-        'A column or tag, spelled as in the EdgeModel. The entry "*" has the defaults for all inputs and labels.',
+        'Name of a column, or of a tag with longForm, spelled as in the EdgeModel. An entry named "*" sets defaults for all inputs and labels.',
       ),
     unit: z.string().min(1).max(32).optional().describe('Text that follows each number, such as °C or %.'),
     values: z
@@ -57,12 +57,12 @@ const Column = z
       .max(256)
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['text'] })
       .optional()
-      .describe('Cells that are read as other values. All other cells are read as they are.'),
+      .describe('Replaces certain cell contents with other values. Unlisted contents stay as they are.'),
     scale: z
       .number()
       .optional()
       .describe(
-        'Factor that converts a number to the unit of the other nodes. Agents do not apply it, so clients must send converted values. Default: 1.',
+        'Factor by which each number is multiplied, such as to convert it to the unit that other nodes use. Agents do not apply it to inference requests, so clients must send converted values. Default: 1.',
       ),
     offset: z.number().optional().describe('Added after scaling. Default: 0.'),
     ...BAD_READING_FIELDS,
@@ -70,15 +70,15 @@ const Column = z
       .enum(['Refuse', 'Missing'])
       .optional()
       .describe(
-        "For a value that is not among the EdgeModel's categories or classes. Refuse: the node does not train. Missing: the value is missing, so NoCategory fills it or its sample is skipped. Default: Refuse.",
+        "What happens to a value that is not among the EdgeModel's categories or classes. Refuse: the node does not train. Missing: the value counts as missing. Its sample is then skipped, unless the EdgeModel's column sets missing.type to NoCategory. Default: Refuse.",
       ),
     carryForwardSeconds: seconds(1, 31_536_000)
       .optional()
       .describe(
-        "For values written only on change: a row without the value reuses its group's last one, up to this age. With aggregate Count, a group that has no readings gets counts of 0 for at most this long. Requires time.",
+        "How long the last value is reused, for a value that is written only when it changes. A row without the value gets its group's last value, if that is at most this many seconds old. With `aggregate: Count`, steps without readings get a count of 0 for at most this long. Requires `time`.",
       ),
     aggregate: Aggregate.optional().describe(
-      'How the values within a step are combined. Default: Mean, but Last for categories, classes, labels with ignore, and longForm.stepSeconds.',
+      'How the values within one stepSeconds interval are combined. The default is Last for categories, classes and labels that set `ignore`, and for all columns if longForm.stepSeconds is set. Otherwise it is Mean.',
     ),
   })
   .meta(
@@ -109,7 +109,7 @@ export const PREPARATION_FIELDS = {
     .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
     .optional()
     .describe(
-      "Rules for reading single columns, like those for a sensor's properties. In a listed column, a missing value does not fail the node, and the words on, off, yes and no are read as numbers.",
+      'Rules for cleaning and converting individual columns. Listing a column also has two effects. A missing value in it does not make the node reject the table. The words on and yes are read as 1, and off and no as 0.',
     ),
   stepSeconds: z
     .number()
@@ -117,13 +117,13 @@ export const PREPARATION_FIELDS = {
     .max(31_622_400)
     .optional()
     .describe(
-      "Reduces each group's rows to one per step, as a sensor does. Steps are counted from midnight UTC of 1970-01-01. Requires time.",
+      "Divides time into steps of this many seconds, and combines each group's rows within a step into one row. Steps are counted from midnight UTC of 1970-01-01. Requires `time`.",
     ),
   fillSteps: z
     .boolean()
     .optional()
     .describe(
-      'If true, a step or timestamp without any valid reading still gets a row, with carried-forward values and counts of 0. Set false to get the same rows as from a sensor. Default: true.',
+      "If true, a step or timestamp that has no valid reading still gets a row. The row has the values that carryForwardSeconds reuses, and 0 in columns with `aggregate: Count`. A sensor stores no such rows, so set false to match a sensor's data. Default: true.",
     ),
 }
 

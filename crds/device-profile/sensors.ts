@@ -37,7 +37,7 @@ const Property = z
       'Column name that EdgeModels refer to.',
     ),
     field: FieldPath.optional().describe(
-      'Path of the message field, such as payload.speed, values.0 or readings[name=speed].value. SenML, Sparkplug B: record or metric name. OPC UA: node ID. Defaults to name.',
+      "Where the value is. For JSON, give a path such as payload.speed, values.0 or readings[name=speed].value. For SenML and Sparkplug B, give the name of the record or metric. For OPC UA, give the node ID. Defaults to the property's `name`.",
     ),
     index: z.int().min(0).max(1_000_000).optional().describe('OPC UA only: array index, from 0.'),
     values: z
@@ -47,19 +47,19 @@ const Property = z
       .optional()
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['text'] })
       .describe(
-        'Maps strings such as heat and cool to numbers, before scale. on, off, true, false, yes and no need no entry.',
+        'Maps strings such as heat and cool to numbers, before `scale` applies. The words on, off, true, false, yes and no need no entry.',
       ),
     scale: Value.default(1).describe('Factor applied to the value.'),
     offset: Value.default(0).describe('Added after scaling.'),
     minimum: Value.optional().describe('Lower values are clamped to this.'),
     maximum: Value.optional().describe('Higher values are clamped to this.'),
     default: Value.optional().describe(
-      'Used when no message of the row has the value. If unset, the value is missing.',
+      'The value to store if a row gets no reading of this property. If unset, the value is missing.',
     ),
     carryForwardSeconds: seconds(1, 31_536_000)
       .optional()
       .describe(
-        "For values sent only on change: a row without the value reuses the device's last one, up to this age. Takes precedence over default.",
+        "How long the last value is reused, for a value that is sent only when it changes. A row without the value gets the device's last value, if that is at most this many seconds old. A reused value takes precedence over the property's `default`.",
       ),
     median: z
       .int()
@@ -93,7 +93,7 @@ const Property = z
 const Quality = z
   .object({
     field: FieldPath.describe(
-      "Name of the quality flag beside each property's field, such as q. If no such field is there, this is the flag's path in the message.",
+      "Name of the quality flag, such as q. The collector first looks for the flag in the object that holds the property's value. If the flag is not there, the collector reads this name as a path in the message.",
     ),
     good: z
       .array(z.string().min(1).max(64))
@@ -101,7 +101,7 @@ const Quality = z
       .max(16)
       .optional()
       .meta({ 'x-kubernetes-list-type': 'set' })
-      .describe('Flags of a good value, in any case. Default: "true", "1", "192" and Good.'),
+      .describe('Flags that mark a value as good, ignoring case. Default: "true", "1", "192" and Good.'),
   })
   .describe(
     'For JSON and Influx messages: drops a value whose quality flag is not good. A value without a flag is kept.',
@@ -148,25 +148,25 @@ const Sensor = z
     camera: CameraSource.optional(),
     frames: Frames.optional(),
     device: FieldPath.optional().describe(
-      'Message field with the device name; for OPC UA and cameras, the name itself. Defaults to {device} in the topic, or else the node.',
+      "The field of a message that has the device's name. For OPC UA and cameras, give the device's name itself. If unset, the name comes from {device} in the topic, or else is the node's name.",
     ),
     timestamp: FieldPath.optional().describe(
-      'Message field with the time: RFC 3339, or Unix time in seconds, milliseconds, microseconds or nanoseconds. Defaults to the SenML, Influx or Sparkplug B time, or else the arrival time.',
+      "The field of a message that has the reading's time, as RFC 3339 or as Unix time in seconds, milliseconds, microseconds or nanoseconds. If unset, SenML, Influx and Sparkplug B messages supply their own time. A reading without a time gets its arrival time.",
     ),
     timeZone: TimeZone.optional().describe('Time zone of timestamps without an offset. Defaults to UTC.'),
     format: z
       .enum(['JSON', 'SenML', 'Influx', 'SparkplugB', 'JPEG'])
       .optional()
-      .describe('Payload format; JSON includes single values. If unset, detected per message, except JPEG.'),
+      .describe('Message format. JSON includes single values. If unset, any format but JPEG is detected.'),
     batch: FieldPath.optional().describe(
-      "Field of a JSON message that holds a list of readings. A top-level list and Telegraf's field metrics are detected without this setting. Set it to a single dot to force each entry of a top-level list to be a separate reading. If an entry lacks device or timestamp, they are read from the enclosing message.",
+      'The field of a JSON message that holds a list of readings. You usually need not set it if the whole message is a list, or if the list is in Telegraf\'s field `metrics`. If the whole message is a list that is mistaken for one reading, set "." to make each entry a reading. An entry without a device name or a time takes it from the enclosing message.',
     ),
     quality: Quality.optional(),
     requestRebirth: z
       .boolean()
       .optional()
       .describe(
-        'Sparkplug B: whether to send Node Control/Rebirth to an edge node whose birth was missed. Defaults to true.',
+        'For Sparkplug B: whether the collector sends Node Control/Rebirth to a publisher whose birth message it has missed. Defaults to true.',
       ),
     stepSeconds: seconds(1, 86_400)
       .optional()
@@ -180,11 +180,11 @@ const Sensor = z
       .optional()
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
       .describe(
-        'Columns of a row: numbers or numeric strings; true and ON are 1. Required, except for the frames of a camera.',
+        'The values to read from each message, which become the columns of a row. A value must be a number or a numeric string; true and ON are read as 1. Required unless the sensor reads camera frames.',
       ),
     retentionSeconds: seconds(60, 315_360_000)
       .default(2_592_000)
-      .describe('Older rows or frames are deleted. Default: 30 days.'),
+      .describe('How long rows or frames are kept. Default: 30 days.'),
     maximumSize: patternString(/^[1-9][0-9]{0,5}(Mi|Gi|Ti)$/, 8, 'a size such as 500Mi or 1Gi')
       .default('1Gi')
       .describe('Disk space limit for the rows or frames on each node. The oldest are deleted first.'),

@@ -37,8 +37,8 @@ export const TwinsStatus = z
       .optional()
       .meta({ maxProperties: 64 })
       .describe(
-        'Updates that the hub has dropped since it started, by reason. Updated at least whenever a count doubles.',
+        'Counts the updates of twins that the hub has dropped since it started, by reason. A count may lag, but is updated at least whenever it doubles.',
       ),
   })
-  .describe('Counts of the twins of all data sets that set the field report.')
+  .describe("Counts of twins, which hold devices' latest predictions. Covers all data sets with `report`.")
 export type TwinsStatus = z.output<typeof TwinsStatus>

@@ -9,7 +9,7 @@ export const Categories = z
   // Not a set: order matters here, and sets compare equal in any order.
   .meta({ 'x-kubernetes-list-type': 'atomic' })
   .describe(
-    "Allowed values of a categorical column. The model takes either a one-hot encoding in this order, or a single input with the 0-based index in this list, as for embeddings. Rows with other values are rejected on the node, unless the data set's columns set whenUnknown.",
+    "Allowed values of a categorical column. The model takes either a one-hot encoding in this order, or one number, as an embedding does. That number is the value's index in this list, from 0. A node rejects data with any other value, unless the DeviceProfile sets `whenUnknown` for the column.",
   )
 
 export const categoriesRules = [

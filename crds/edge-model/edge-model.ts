@@ -24,7 +24,7 @@ export function parseConfigMapUri(storageUri: string): { name: string; key: stri
 const Serving = z
   .object({
     nodeSelector: LabelSelector.describe(
-      'Nodes whose agent serves the latest version. A safetensors version is verified and stored at status.nodePath for your own server.',
+      'Selects the nodes whose agent serves the latest version. An agent cannot run a safetensors version. It verifies the file and stores it at status.nodePath, for your own server to load.',
     ),
     includeSites: z
       .boolean()
@@ -36,7 +36,7 @@ const Serving = z
       .max(64)
       .optional()
       .describe(
-        "Threads on which each agent computes a prediction, at most the agent's CPUs. If unset, 1. The condition ThreadsApplied shows whether it is in effect. ONNX only.",
+        "Number of threads that an agent uses for one prediction, limited to the agent's number of CPUs. If unset, 1. The condition ThreadsApplied shows whether the setting is in effect. ONNX only.",
       ),
   })
   .describe('Where the model is served. If unset, it is not served.')
@@ -76,10 +76,10 @@ const Version = z.object({
     .max(512)
     .optional()
     .describe(
-      'A warning about an imported file: it lacks something that a campaign would have learned, or its quantization differs.',
+      'A warning about an imported file. The file may lack values that a campaign would have learned, such as scales. Or it is quantized differently than the version that it replaces, so devices may need other firmware.',
     ),
   createdAt: z.iso.datetime().describe('Time of publication.'),
-  federatedRound: z.string().max(64).optional().describe('UID of the FederatedRound that produced it.'),
+  federatedRound: z.string().max(64).optional().describe('UID of the campaign that trained the version.'),
   round: z.int().min(1).optional().describe('Round of the campaign that produced this version.'),
   participants: z
     .int()
@@ -90,15 +90,15 @@ const Version = z.object({
     .int()
     .min(0)
     .optional()
-    .describe('Training samples of the last round. Omitted if privacy withholds them.'),
+    .describe('Number of training samples in the last round. Omitted if privacy settings hide it.'),
   metrics: z
     .record(z.string().max(63), z.number())
     .meta({ maxProperties: 16 })
     .optional()
-    .describe('Federated evaluation of this version. A promoted version keeps its metrics.'),
+    .describe("The version's metrics on the nodes' held-out samples. A promoted version keeps its metrics."),
   coverage: Coverage,
   quantization: QuantizationVerdict.optional().describe(
-    'The quantized .tflite form, if the source is quantized.',
+    "Whether devices get the version's quantized .tflite file, and why. Set only if the source is quantized.",
   ),
   privacy: PrivacyStatus.optional(),
 })
@@ -116,7 +116,7 @@ const AgentAttention = z.object({
 
 const PersonalizationStatus = z
   .object({
-    personalized: z.int().min(0).describe('Serving nodes whose loaded version has their own parameters.'),
+    personalized: z.int().min(0).describe('Nodes that serve the model with their personalized parameters.'),
     global: z.int().min(0).describe('Serving nodes whose loaded version is the global model.'),
     rejected: z
       .int()
@@ -139,7 +139,7 @@ const PersonalizationStatus = z
       .describe('Up to ten of the nodes that cannot use their own parameters.'),
   })
   .describe(
-    'The models that nodes serve, as last reported. Present if a campaign has personalization.serve: Personalized.',
+    'Counts the nodes that serve personalized parameters, and those that serve the global model, as of their last reports. Present if a campaign sets personalization.serve to Personalized.',
   )
 
 export const MAX_UNLISTED_REASONS = 32
@@ -154,19 +154,19 @@ export const EdgeModelStatus = z
       .max(16)
       .optional()
       .describe(
-        'VERSION column, such as v4: the latest version or, with spec.rollout, the version that the nodes should reach.',
+        'VERSION column: the latest version, such as v4. With spec.rollout, it is the version that the nodes should reach.',
       ),
     updated: z
       .string()
       .max(32)
       .optional()
-      .describe('UPDATED column: connected agents that have loaded this version, out of all serving nodes.'),
+      .describe('UPDATED column: connected agents that have loaded latestVersion, out of all serving nodes.'),
     metric: z
       .string()
       .max(32)
       .optional()
       .describe(
-        "METRIC column: this version's accuracy, or else a container trainer's own metric, or else its loss.",
+        'METRIC column: the accuracy of latestVersion. If the version has no accuracy, the column shows a metric that its container trainer reported, or else the loss.',
       ),
     metricName: z.string().max(63).optional().describe('Name of the metric in the METRIC column.'),
     metricCoverage: CoverageColumn,
@@ -175,19 +175,19 @@ export const EdgeModelStatus = z
       .min(0)
       .optional()
       .describe(
-        'Number of trainable parameters of the stable version, or of the latest one without spec.rollout.',
+        'Number of trainable parameters of the stable version. If spec.rollout is unset, the latest version is counted.',
       ),
     format: z
       .string()
       .max(32)
       .optional()
-      .describe('safetensors if the versions have that format; omitted for ONNX.'),
+      .describe('Set to safetensors if the versions have that file format. Omitted for ONNX.'),
     nodePath: z
       .string()
       .max(512)
       .optional()
       .describe(
-        "For safetensors: the active version on each serving node, relative to the chart's agent.storePath (default: /var/lib/tributary).",
+        "Path of the current safetensors file on each serving node, relative to the chart's agent.storePath (default: /var/lib/tributary). Omitted for ONNX.",
       ),
     versions: z
       .array(Version)
@@ -199,13 +199,13 @@ export const EdgeModelStatus = z
       .max(50)
       .optional()
       .describe(
-        'Serving nodes whose agent has not loaded its target version, is held, is disconnected or is not running.',
+        'Serving nodes that are not up to date or not reporting. A node is listed if it is held at a version, or if its agent has not loaded the intended version, is disconnected or is not running.',
       ),
     unlistedAgents: z
       .record(z.string().max(64), z.int().min(1))
       .meta({ maxProperties: MAX_UNLISTED_REASONS })
       .optional()
-      .describe('Nodes that do not fit in `agents`, counted for each of the most frequent reasons.'),
+      .describe('Counts the nodes that did not fit in `agents`, by reason. Rare reasons may be omitted.'),
     personalization: PersonalizationStatus.optional(),
     source: SourceStatus.optional(),
     history: HistoryStatus.optional(),

@@ -32,7 +32,7 @@ const Missing = z
       .enum(['Refuse', 'Mean', 'NoCategory', 'Fixed'])
       .default('Refuse')
       .describe(
-        'Refuse: a node with a missing value does not train. Mean: impute the mean over all nodes. NoCategory: set all category inputs to 0. Fixed: impute a constant. Trees impute no mean: each split learns where missing values go.',
+        "Refuse: a node whose data has a missing value does not train. Mean: impute the column's mean over all nodes. NoCategory: set all of the column's one-hot inputs to 0. Fixed: impute a constant. A tree model imputes no mean, because each split learns which branch missing values take.",
       ),
     fixed: z
       .object({ value: z.number().min(-1e15).max(1e15).describe('Imputed value, before scaling.') })
@@ -57,7 +57,7 @@ const Column = z
       .max(1_048_576)
       .optional()
       .describe(
-        'Number of elements, if the column is an array. They share one scale. Required if there are several columns and any has scale, missing or categories.',
+        'Number of elements, if the column is an array. All elements share one scale. An array needs `size` if the input has several columns and any of them sets `scale`, `missing` or `categories`.',
       ),
     padding: Padding.optional(),
     categories: Categories.optional(),
@@ -81,7 +81,7 @@ const Input = z
       .max(256)
       .optional()
       .describe(
-        "Name of the input in the model file. Required if there are several entries. Without it, the columns fill all of the model's inputs in order.",
+        "Name of the input in the model file. Required if `inputs` has several entries. If the only entry has no name, its columns fill all of the model's inputs in order.",
       ),
     columns: z
       .array(Column)
@@ -99,7 +99,7 @@ const Input = z
       .max(256)
       .optional()
       .describe(
-        "Makes this input a mask, such as attention_mask. Name the entry of inputs whose first column is padded. The mask is 1 for that column's values and 0 for its padding. If the data has a column with this input's name, that column is used.",
+        "Makes this input the mask of a padded input, such as attention_mask for input_ids. Set it to the name of the entry of `inputs` whose first column has `padding`. The mask is 1 for that column's real values and 0 for its padding. If the data already has a column with the mask's name, the node uses that column as the mask.",
       ),
   })
   .meta(
@@ -141,7 +141,7 @@ export const Inputs = z
     ),
   })
   .describe(
-    'One entry per model input: columns, matched by name in any order, or an image or a recording. Next to an image or a recording, columns come from the label table. Immutable. Defaults to all columns except the labels, in file order.',
+    "Says how the data becomes the model's inputs, with one entry per input. An entry describes columns, an image or a recording. Columns are found by name, so their order in the file does not matter. If one input is an image or a recording, the columns of the others come from the data set's table of labels. Immutable. If unset, the model takes all columns except the labels, in file order.",
   )
 
 /** CEL ignores order when it compares sets or map-type lists, but not when it compares the results of map(). */

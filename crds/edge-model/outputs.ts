@@ -9,10 +9,10 @@ import { LabelPadding, labelPaddingRule } from './padding.ts'
 const Later = z
   .object({
     dataset: ObjectName.describe(
-      "Data set in the same DeviceProfile that has the labels, such as inspection results or work orders. Both this data set and the campaign's must be a sensor, or a table that sets time and whose groupBy names the device.",
+      "Name of the data set that has the labels, such as inspection results or work orders. It must be in the same DeviceProfile as the campaign's data set. Each of the two must be a sensor's data set, or a table with `time` and a `groupBy` that names the device.",
     ),
     withinSeconds: seconds(1, 31_536_000).describe(
-      'The label comes from the first row for the same device within this time after the sample ends.',
+      "How long after a sample's end its label may come. The sample gets the label of the first row that later.dataset has for the same device in this time.",
     ),
     label: z
       .string()
@@ -20,7 +20,7 @@ const Later = z
       .max(256)
       .optional()
       .describe(
-        'For a log that lists only events, such as failures: the label that each of its rows stands for. Set it instead of column.',
+        "The label that every row of later.dataset stands for, if that data set lists only events such as failures. Set it instead of the output's `column`.",
       ),
     otherwise: z
       .string()
@@ -28,7 +28,7 @@ const Later = z
       .max(256)
       .optional()
       .describe(
-        'Label to use if no row arrives in time, written as in the column, such as "0". If unset, such samples are skipped.',
+        'The label of a sample for which later.dataset has no row within withinSeconds. Write it like the other labels, such as "0". If unset, such samples are skipped.',
       ),
   })
   .describe('Takes delayed labels from another data set. Samples without a label yet are not trained on.')
@@ -75,13 +75,13 @@ const Output = z
       .max(256)
       .optional()
       .describe(
-        "Label column, instead of labelColumns of the data set. It may also be an input. An array's name stands for all its elements.",
+        "Column that has the label. It replaces the data set's labelColumns. The same column may also be an input. An array's name stands for all its elements.",
       ),
     holds: z
       .enum(OUTPUT_KINDS)
       .optional()
       .describe(
-        "What the model's prediction holds, for losses, metrics, predict and rollout gates. Logits and Probabilities score classes or yes/no labels; Values are numbers. Default: inferred from the model's last operators, its loss and the range of its output.",
+        "The kind of numbers that the model returns. Losses, metrics, rollout gates and the agent's output `predict` depend on it. Logits and Probabilities are scores for classes or for yes/no labels. Values are predicted quantities. If unset, it is inferred from the model's last operators, its loss and the range of its output.",
       ),
     ahead: z
       .int()
@@ -96,7 +96,9 @@ const Output = z
       .min(1)
       .max(10_000)
       .optional()
-      .describe('Number of consecutive rows to forecast, starting at ahead. Default: 1.'),
+      .describe(
+        'Number of consecutive rows to forecast. With `ahead: 2` and `steps: 3`, the labels are 2, 3 and 4 rows after the last input row. Default: 1.',
+      ),
     classes: z
       .array(z.string().min(1).max(256))
       .min(2)
@@ -104,7 +106,7 @@ const Output = z
       .meta({ 'x-kubernetes-list-type': 'set' })
       .optional()
       .describe(
-        'Values of the label column, or directory names of a folder of images or recordings, in class order from 0. Rows with other values are rejected on the node. If outputs[].below is set, this list names the classes that its thresholds form.',
+        'Names of the classes, in order from class 0. They are the values of the label column or, for images and recordings, the names of directories. A node rejects rows with any other value. If `below` is set, this list instead names the classes that its thresholds form.',
       ),
     below: z
       .array(z.number().min(-1e15).max(1e15))
@@ -113,11 +115,11 @@ const Output = z
       .meta(DISTINCT_NUMBERS)
       .optional()
       .describe(
-        'Thresholds that bin a number into classes. With [0.67, 0.4], values from 0.67 are class 0, from 0.4 class 1, and the rest class 2.',
+        'Thresholds that turn a numeric label into a class. With [0.67, 0.4], a value of at least 0.67 is class 0, a value below 0.67 is class 1, and a value below 0.4 is class 2.',
       ),
     later: Later.optional(),
     scale: Scale.optional().describe(
-      'Scaling of numeric labels; all values of a label share it. The model learns in scaled units and predicts in raw units.',
+      'Scaling of numeric labels. If a label has several values, they share one scale. The model learns in scaled units and predicts in the original units.',
     ),
     ignore: z
       .array(z.number().min(-1e15).max(1e15))
@@ -126,7 +128,7 @@ const Output = z
       .meta(DISTINCT_NUMBERS)
       .optional()
       .describe(
-        'Label values that count in neither loss nor metrics, such as -100 for padding or 255 for unlabeled pixels. Values are ignored before the thresholds of outputs[].below apply. A sample whose labels are all ignored is skipped.',
+        'Label values that count in neither loss nor metrics, such as -100 for padding or 255 for unlabeled pixels. They are compared with the label before `below` turns it into a class. A sample whose labels are all ignored is skipped.',
       ),
     padding: LabelPadding.optional(),
     reconstruct: z
@@ -141,7 +143,7 @@ const Output = z
       .lt(1)
       .optional()
       .describe(
-        'With reconstruct: the quantile of the held-out scores of all nodes above which a sample is an anomaly. Default: 0.99.',
+        "Sets the anomaly threshold of a model with `reconstruct`. The threshold is this quantile of the anomaly scores of all nodes' held-out samples. A sample with a higher score is an anomaly. Default: 0.99.",
       ),
   })
   .meta(
@@ -173,7 +175,7 @@ export const Outputs = z
   .max(1)
   .meta({ 'x-kubernetes-list-type': 'atomic' })
   .describe(
-    'How labels are derived from the data. Immutable. Defaults to the numbers in the label columns, with classes from 0.',
+    "Says how the data becomes labels. Immutable. If unset, the labels are the numbers in the data set's labelColumns, and classes are numbered from 0.",
   )
 
 /** CEL ignores order when it compares sets, but not when it compares the results of map(). */

@@ -9,10 +9,10 @@ export const LabelPadding = z
       .enum(['Reject', 'Cut'])
       .default('Reject')
       .describe(
-        'Reject: a node with a longer list does not train, and such an inference request fails. Cut: only the start of a longer list is kept, and the cut is reported.',
+        'What happens to a list that is longer than `size`. Reject: a node whose data has such a list does not train, and an inference request with such a list fails. Cut: only the start of the list is kept, and the cut is reported.',
       ),
   })
-  .describe('Pads lists of labels at their end, with a value that is listed in ignore.')
+  .describe('Pads each list of labels at its end, with a value that `ignore` lists.')
 
 export const Padding = LabelPadding.extend({
   value: z
@@ -20,9 +20,9 @@ export const Padding = LabelPadding.extend({
     .min(-(2 ** 24))
     .max(2 ** 24)
     .optional()
-    .describe("The padding token, or a category's index. Default: 0."),
+    .describe("Value to pad with: a token, or a category's index. Default: 0."),
 }).describe(
-  'Fills up lists of different lengths at their end, in JSON lines, Parquet and Arrow files and in inference requests. If the column sets scale or missing, the padding counts as missing values and is left out of means. The model then gets the value that missing imputes, or else 0 after scaling.',
+  'For a column whose lists differ in length: fills each list at its end, up to a fixed size. This works in JSON lines, Parquet and Arrow files and in inference requests. If the column sets `scale` or `missing`, the added elements count as missing values and are left out of means. In their place, the model gets the value that `missing` imputes, or else a scaled value of 0.',
 )
 
 const hasType = (field: string, none: string): string =>

@@ -8,7 +8,7 @@ const Guarantee = z.object({
     .string()
     .max(32)
     .describe(
-      'The protected unit: Nodes, Rows or Groups. If other campaigns protected rows or groups, rounds under a Nodes guarantee count toward that total.',
+      'What the guarantee protects: Nodes, Rows or Groups. If some campaigns on the data set protected nodes and others protected rows or groups, the rounds of both count toward the Rows or Groups entry.',
     ),
   groupBy: ProtectedColumns,
   epsilon: z.number().min(0).describe('Total privacy loss of the rounds that the version depends on.'),
@@ -16,7 +16,7 @@ const Guarantee = z.object({
   rounds: z
     .int()
     .min(1)
-    .describe('Rounds that the version depends on. With BestRound, all compared rounds count.'),
+    .describe('Rounds that the version depends on. With publish: BestRound, all compared rounds count.'),
 })
 
 const Ancestor = z.object({
@@ -35,13 +35,13 @@ export const PrivacyStatus = z
     guarantees: z
       .array(Guarantee)
       .max(32)
-      .describe('One total for each data set and protected unit, over the version and its ancestors.'),
+      .describe('Total privacy loss of the version and its ancestors, per data set and protected unit.'),
     unprotected: z
       .array(Ancestor)
       .max(8)
       .optional()
       .describe(
-        'This version or its ancestors, if the guarantees do not cover their training. Only the newest are listed.',
+        'Lists the versions whose training the guarantees do not cover, among this version and its ancestors. Only the newest are listed.',
       ),
     metricError: z
       .number()
@@ -49,5 +49,5 @@ export const PrivacyStatus = z
       .optional()
       .describe("Standard deviation of the noise in this version's metric."),
   })
-  .describe('Differential privacy of this version. Absent if no campaign in its ancestry had a guarantee.')
+  .describe('Differential privacy of this version. Absent if none of its training had a privacy guarantee.')
 export type PrivacyStatus = z.output<typeof PrivacyStatus>

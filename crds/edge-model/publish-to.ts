@@ -24,5 +24,5 @@ export const PublishTo = z
   .max(4)
   .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['storageUri'] })
   .describe(
-    'Destinations to which each version and its signature are exported after rollout, with a signed pointer to the current version.',
+    'Registries or buckets to which the hub exports each version and its signature, once the version is rolled out. The hub also writes a signed pointer there, which names the current version.',
   )

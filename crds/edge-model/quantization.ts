@@ -5,7 +5,7 @@ import { MetricName } from '#federation/metrics/settings.ts'
 export const Quantization = z
   .object({
     metric: MetricName.optional().describe(
-      'The metric that is compared. Campaigns must compute it. Default: the first that they compute of meanIoU, accuracy, r2, meanSquaredError and loss.',
+      "The metric by which the quantized file is compared with the float32 model. The model's campaigns must compute this metric. By default, it is the first available one of meanIoU, accuracy, r2, meanSquaredError and loss.",
     ),
     worseByAtMost: z
       .number()
@@ -13,15 +13,15 @@ export const Quantization = z
       .lt(1)
       .optional()
       .describe(
-        'How much worse than float32 the quantized form may be. For a score such as accuracy, this is a difference (default: 0.02). For an error or the loss, it is a share of the float32 value (default: 0.1).',
+        'How much worse than the float32 model the quantized file may be. A score such as accuracy may be lower by this amount (default: 0.02). An error or the loss may be higher by this share of the float32 value (default: 0.1, which is 10 %).',
       ),
     offerUnevaluated: z
       .boolean()
       .optional()
       .describe(
-        'If true, devices also get quantized forms that no node has evaluated. Nodes evaluate none if the campaign has privacy or a container trainer. Default: false.',
+        'If true, devices also get quantized files that no node has evaluated. Nodes do not evaluate the quantized file if the campaign has `privacy` or a container trainer. Default: false.',
       ),
   })
   .describe(
-    "For a quantized .tflite source: the check that a trained version's quantized file (its form) must pass before devices get it. If it fails, devices get the last good form. A change applies only to later versions.",
+    "Limits how much worse quantization may make a trained version. It applies only if the source is a quantized .tflite file. The hub compares each trained version's quantized file with its float32 model. If the quantized file is too much worse, devices get the last good file instead. Changing these settings affects only later versions.",
   )

@@ -14,12 +14,12 @@ export const Recovery = z
     adopt: uid()
       .optional()
       .describe(
-        'UID of an earlier EdgeModel with this name, whose versions are adopted from the hub or the nodes.',
+        "UID of an earlier EdgeModel with the same name. This EdgeModel takes over the earlier one's versions, from the hub or from the nodes.",
       ),
     discard: uid()
       .optional()
       .describe(
-        'UID of an earlier EdgeModel with this name, whose versions are deleted. Numbering restarts at 1.',
+        'UID of an earlier EdgeModel with the same name. Its versions are deleted, and version numbers start again at 1.',
       ),
     skipVersions: z
       .array(z.int().min(1).max(2147483647))
@@ -27,7 +27,7 @@ export const Recovery = z
       .optional()
       .meta({ 'x-kubernetes-list-type': 'set' })
       .describe(
-        'Lost versions that the hub should stop waiting for. Nodes roll back to the newest remaining version.',
+        'Versions that the hub has lost and should stop trying to recover. Nodes roll back to the newest remaining version.',
       ),
   })
   .meta(
@@ -42,7 +42,7 @@ export const Recovery = z
     ),
   )
   .describe(
-    'Resolves `HubDataLost` and `AdoptionRequired`. Each field names the UID or the versions that it applies to, so it is safe to leave in Git.',
+    'Your decisions for an EdgeModel that reports `HubDataLost` or `AdoptionRequired`. Each field affects only the UID or the versions that it names, so you can leave it in Git.',
   )
 
 export const HistoryStatus = z
@@ -50,19 +50,19 @@ export const HistoryStatus = z
     uid: z
       .string()
       .max(64)
-      .describe('UID that the versions are signed for. After adoption, the UID of the earlier EdgeModel.'),
+      .describe("The EdgeModel UID in the versions' signatures. Adopted versions keep the earlier UID."),
     revision: z
       .int()
       .min(0)
       .describe(
-        'Increases with each new, stable or rejected version. A hub with a lower revision has lost data.',
+        "A counter that increases whenever a version is published, becomes stable or is rejected. If the hub's own counter is lower, the hub has lost data.",
       ),
     highestVersion: z.int().min(0).describe('Highest version ever published. Numbers are never reused.'),
     lostVersions: z
       .array(z.int().min(1))
       .max(20)
       .optional()
-      .describe('The newest 20 versions that the hub has lost and no node has uploaded.'),
+      .describe('Versions that the hub has lost and no node has sent back yet. At most the newest 20.'),
     imports: ImportsStatus.optional(),
   })
   .describe('Lets the hub detect that its volume was emptied or restored from a backup.')

@@ -10,10 +10,10 @@ export const Retraining = z
     federatedRoundRef: z
       .object({ name: ObjectName.describe('Name of the FederatedRound.') })
       .describe(
-        'The campaign to copy, in the same namespace. It must train this EdgeModel. Copies use its current spec and are never suspended.',
+        "The FederatedRound that the operator copies for each retraining. It must be in the same namespace and train this EdgeModel. A copy gets the FederatedRound's current spec, but is not suspended even if the original is.",
       ),
     schedule: CronSchedule.optional().describe(
-      'When to start a copy, in CronJob syntax: five fields, or a descriptor such as @daily. A run is skipped while another campaign of the model is unfinished.',
+      'When to start a retraining, in CronJob syntax: five fields, or a descriptor such as @daily. The retraining is skipped if another campaign of the model is unfinished at that time.',
     ),
     timeZone: TimeZone.default('UTC').describe('IANA time zone of the schedule, such as Europe/Vienna.'),
     drift: z
@@ -23,12 +23,12 @@ export const Retraining = z
           .min(1)
           .max(100)
           .describe(
-            "Percentage of serving nodes that must have drifted. A node has drifted if its predictions differ from those in the version's first period.",
+            'Percentage of the serving nodes that must have drifted for a retraining to start. A node has drifted if its recent predictions are distributed differently than in its first period with the version.',
           ),
         periodSeconds: seconds(60, 2_678_400)
           .optional()
           .describe(
-            'Length of the periods that are compared. A period lasts longer until it has 1,000 predictions on the node. A change starts a new first period. Default: 86400.',
+            'Length of a period. Each node compares the predictions of its latest period with those of its first period. A period is extended until the node has made 1,000 predictions in it. If you change the length, nodes start a new first period. Default: 86400.',
           ),
         limit: z
           .number()
@@ -36,11 +36,11 @@ export const Retraining = z
           .max(100)
           .optional()
           .describe(
-            'Population stability index above which a node has drifted. Chance alone reaches up to 0.05, and more if consecutive predictions are alike. Default: 0.2.',
+            'A node has drifted if its population stability index exceeds this limit. The index measures how much two distributions of predictions differ. Without any drift, it can reach 0.05 by chance, or more if consecutive predictions are alike. Default: 0.2.',
           ),
       })
       .optional()
-      .describe('Starts a copy when predictions drift, at most once per period. ONNX only.'),
+      .describe('Retrains when predictions drift, at most once per periodSeconds. ONNX only.'),
   })
   .meta(
     validations(
@@ -60,13 +60,11 @@ export const RetrainingStatus = z
       .int()
       .min(0)
       .optional()
-      .describe(
-        "Nodes whose predictions differ from the version's first period. Set only with spec.retraining.drift.",
-      ),
+      .describe('Number of nodes whose predictions have drifted. Set only with spec.retraining.drift.'),
     last: z
       .object({
         time: z.iso.datetime().describe('Time it was created or skipped.'),
-        federatedRound: z.string().max(63).optional().describe('Name of the copy; omitted if skipped.'),
+        federatedRound: z.string().max(63).optional().describe("The campaign's name; omitted if skipped."),
         message: z.string().max(512).describe('Why it was created or skipped.'),
       })
       .optional()

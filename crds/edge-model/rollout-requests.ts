@@ -15,7 +15,7 @@ export const REQUESTS = {
     .object({ version: VersionNumber.describe('A version that is not yet stable.') })
     .optional()
     .describe(
-      'Stops the rollout of a version and rolls its nodes back. It stays rejected until it is retried or pinned.',
+      'Stops the rollout of a version, and rolls back the nodes that have it. The version stays rejected until you retry or pin it.',
     ),
   reject: z
     .object({
@@ -27,13 +27,13 @@ export const REQUESTS = {
     })
     .optional()
     .describe(
-      'Versions that no node may serve. If one is stable, the fleet rolls back to the previous stable version.',
+      'Versions that no node may serve. If you list the stable version, all nodes roll back to the previous stable version.',
     ),
   retry: z
     .object({ version: VersionNumber.describe('A version newer than the stable one.'), id: RequestId })
     .optional()
     .describe(
-      'Restarts a rejected, aborted or skipped version at the first step, clearing its failures and counts.',
+      'Rolls out a rejected, aborted or skipped version again, from the first step. Its earlier failures and gate measurements are cleared.',
     ),
   promote: z
     .object({
@@ -44,7 +44,7 @@ export const REQUESTS = {
         .max(8)
         .optional()
         .describe(
-          'The step to end, from 1. If unset or the last step, the version becomes stable on all nodes.',
+          'Number of the step to end, counted from 1. If you omit it or name the last step, the version becomes stable on all nodes.',
         ),
       id: RequestId,
     })

@@ -18,9 +18,9 @@ const countOrPercentage = (minimum: 0 | 1) => {
 
 const Step = z.object({
   nodes: countOrPercentage(1).describe(
-    'Nodes that serve the version in this step, including earlier steps: a number, or a percentage (rounded up) of the serving nodes, or of those matching nodeSelector.',
+    'How many nodes serve the new version in this step, including the nodes of earlier steps. Give a number or a percentage, which is rounded up. A percentage refers to all serving nodes or, if the step has a nodeSelector, to those that match it.',
   ),
-  nodeSelector: LabelSelector.optional().describe('Serving nodes eligible for this step. If unset, all.'),
+  nodeSelector: LabelSelector.optional().describe('Serving nodes that the step may use. Default: all.'),
   minReadySeconds: seconds(0, 2592000)
     .default(300)
     .describe('Seconds that the nodes must serve the version before the step ends.'),
@@ -30,7 +30,7 @@ const Step = z.object({
     .max(100)
     .default(0)
     .describe(
-      'Percentage of requests that a node mirrors to the new version before switching. Shadow predictions are only compared with the served ones, never returned. ONNX only.',
+      'Percentage of requests that a node also runs on the new version before it switches to that version. These predictions are only compared with those of the served version, and no client gets them. ONNX only.',
     ),
 })
 
@@ -63,7 +63,7 @@ const Gate = z
     metric: z
       .enum(METRICS)
       .describe(
-        'errorRate: share of failed requests. latencyP95Seconds: 95th percentile latency. agreement: share of predictions that match the previous version. accuracy: share of correct predictions, based on delayed labels.',
+        'What the gate measures. errorRate: the share of requests that fail. latencyP95Seconds: the 95th percentile of the latency. agreement: the share of predictions that match those of the previous version. accuracy: the share of predictions that are correct, according to the labels that clients send as feedback.',
       ),
     atMost: z
       .number()
@@ -74,7 +74,7 @@ const Gate = z
     atLeast: share.optional().describe('Lower limit of agreement or accuracy, as a share such as 0.95.'),
     worseByAtMost: share
       .optional()
-      .describe('Allowed regression of errorRate or accuracy from the previous version, as a share.'),
+      .describe('How far errorRate may rise, or accuracy fall, from the stable version, such as 0.01.'),
   })
   .meta(
     validations(
@@ -110,7 +110,7 @@ export const Rollout = z
       .max(8)
       .default([AT_ONCE])
       .describe(
-        'Rollout steps. If the last step does not cover all nodes, the rest wait until `promote` or `version` names the version. The first version goes to all nodes at once.',
+        "The steps in which a new version reaches the nodes. If the last step does not cover all nodes, the other nodes wait until you name the version in rollout.promote or rollout.version. The model's first version skips the steps.",
       ),
     gates: z
       .array(Gate)
@@ -118,22 +118,22 @@ export const Rollout = z
       .optional()
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['metric'] })
       .describe(
-        'Checks that the version must pass in each step. A failure rolls back all nodes. Gates need an ONNX model, and block the rollout of a safetensors model.',
+        'Checks that a new version must pass in each step. If a gate fails, all nodes roll back. Gates need an ONNX model. A safetensors model has no predictions to measure, so a gate would block its rollout.',
       ),
     maxFailedNodes: countOrPercentage(0)
       .default(0)
       .describe(
-        'Failed nodes tolerated in a step before all nodes roll back: a number, or a percentage (rounded down) of the target nodes. A node fails if it cannot load or serve the version, or performs worse than the gates allow. A step also tolerates this many nodes that disconnect soon after they receive the version.',
+        "How many nodes may fail in a step. If more fail, all nodes roll back. Give a number, or a percentage (rounded down) of the step's nodes. A node fails if it cannot load or serve the version, or performs worse than the gates allow. A step also continues if at most this many nodes disconnect soon after they receive the version.",
       ),
     concurrency: countOrPercentage(1)
       .default('100%')
       .describe(
-        'Maximum nodes downloading the version at once: a number, or a percentage (rounded up) of the target nodes.',
+        "How many nodes may download a version at the same time. Give a number, or a percentage (rounded up) of the step's nodes. For the stable version, a percentage refers to all serving nodes.",
       ),
     progressDeadlineSeconds: seconds(1, 31536000)
       .default(86400)
       .describe(
-        'Seconds until an unfinished step is reported as stalled. A stalled step still continues if results arrive. Pauses, windows, confirmations, soak times and outages of the hub do not count.',
+        'Seconds after which an unfinished step is reported as stalled. The step still continues if the cause goes away. Time spent waiting does not count if the reason is a pause, a closed window, a confirmation, minReadySeconds or an outage of the hub.',
       ),
     windows: z
       .array(TimeWindow)
@@ -144,12 +144,12 @@ export const Rollout = z
     requireConfirmation: z
       .boolean()
       .default(false)
-      .describe('If true, each node switches only after local confirmation.'),
+      .describe('If true, a node switches versions only after someone confirms the switch on that node.'),
     includeSites: z
       .boolean()
       .optional()
       .describe(
-        'If true, serving Sites take part in the steps, and their reports can reject a version for all nodes. Otherwise they get a version once it is stable. Default: false.',
+        'If true, the Sites that serve the model take part in the steps. A failure at a site can then roll the version back on all nodes. If false, sites get a version once it is stable. Default: false.',
       ),
   })
   .meta(validations(...CONTRADICTIONS))
@@ -163,16 +163,20 @@ const GateStatus = z.object({
     .number()
     .min(0)
     .max(1)
-    .describe('Lower confidence bound on the share of bad responses: failed, slow, disagreeing or wrong.'),
-  high: z.number().min(0).max(1).describe('Upper confidence bound on the share of bad responses.'),
+    .describe('Lower confidence bound on the share of bad predictions, such as failed or wrong ones.'),
+  high: z.number().min(0).max(1).describe('Upper confidence bound on the share of bad predictions.'),
   value: z
     .number()
     .optional()
     .describe(
       'The measured error rate, agreement or accuracy. For latencyP95Seconds, the share of requests within the limit.',
     ),
-  limit: z.string().max(128).optional().describe('The limit that the value must meet.'),
-  count: z.int().min(0).optional().describe('Requests or samples counted, rounded down to three digits.'),
+  limit: z.string().max(128).optional().describe('The limit that `value` must meet.'),
+  count: z
+    .int()
+    .min(0)
+    .optional()
+    .describe('Number of predictions that the gate has measured, rounded down to three significant digits.'),
 })
 
 const StepNode = z.object({
@@ -182,16 +186,16 @@ const StepNode = z.object({
 
 export const RolloutStatus = z
   .object({
-    stableVersion: z.int().min(1).optional().describe('Version of the nodes that no step has reached.'),
+    stableVersion: z.int().min(1).optional().describe('The version that nodes outside the steps serve.'),
     candidateVersion: z.int().min(1).optional().describe('Version being rolled out.'),
-    step: z.string().max(16).optional().describe('STEP column: current and total steps.'),
+    step: z.string().max(16).optional().describe('STEP column: the current step, such as 1/3.'),
     stepStartedAt: z.iso.datetime().optional().describe('When the step began.'),
-    stepNodeCount: z.int().min(0).optional().describe('Nodes in the current step, including earlier steps.'),
+    stepNodeCount: z.int().min(0).optional().describe('Number of nodes in this step and all earlier ones.'),
     stepNodes: z
       .array(StepNode)
       .max(50)
       .optional()
-      .describe('Up to 50 nodes of the step, those that need attention first.'),
+      .describe('Up to 50 nodes of the current step. Those that need attention come first.'),
     previousVersion: z
       .int()
       .min(1)
@@ -201,7 +205,7 @@ export const RolloutStatus = z
       .array(z.int().min(1))
       .max(20)
       .optional()
-      .describe('Versions queued behind a pin, a pause or another rollout. Only the newest will start.'),
+      .describe('Versions that wait for a pin, pause or rollout to end. Only the newest will be rolled out.'),
     warnings: z
       .array(z.string().max(512))
       .max(20)
@@ -222,7 +226,7 @@ export const RolloutStatus = z
       .optional()
       .describe('Reason for the last rejection or abort. Kept while later versions roll out.'),
     rejection: Rejection.optional().describe(
-      'The rejection that the condition RolledOut reports, or else the last one.',
+      'The rejected version that the condition RolledOut reports, and why it was rejected. If the condition reports none, this is the most recent rejection.',
     ),
     gates: z.array(GateStatus).max(METRICS.length).optional().describe('Gate results for the candidate.'),
     heldNodes: z.int().min(0).describe('Serving nodes that are held at their current version.'),

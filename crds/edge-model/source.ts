@@ -15,13 +15,13 @@ export const Source = z
       .max(2147483647)
       .optional()
       .describe(
-        'Set a number that you have not used before to read the source again, after its tag has moved or its content has changed. The condition SourceCurrent reports changed content only for a ConfigMap.',
+        'Makes the hub read the source again, such as after its tag has moved or its content has changed. Set a number that you have not used before. The hub itself notices changed content only in a ConfigMap, and reports it in the condition SourceCurrent.',
       ),
     force: z
       .boolean()
       .optional()
       .describe(
-        'Makes a version even if the file is already in the lineage. It does so once; change revision to repeat it.',
+        'If true, the file becomes a new version even if it has been a version before. To repeat this, change source.revision.',
       ),
   })
   .meta(
@@ -34,7 +34,7 @@ export const Source = z
     ),
   )
   .describe(
-    'A single ONNX file with embedded float32 parameters and standard operators only, a TensorFlow Lite file (float32 or quantized), or a safetensors file for a container trainer. The format is detected from the content. Changing the source creates the next version. If unset, the model has no version until you push a file.',
+    "The model's file. It can be a single ONNX file, a TensorFlow Lite file (float32 or quantized) or, for a container trainer, a safetensors file. An ONNX file must contain its float32 parameters and use only standard operators. The hub detects the format from the content. Changing the source creates the next version. If unset, the model has no version until you push a file.",
   )
 
 export const Promotion = z
@@ -53,7 +53,7 @@ const SourceId = z.string().max(32)
 
 export const SourceStatus = z
   .object({
-    id: SourceId.describe('Hash of the spec.source that this status describes.'),
+    id: SourceId.describe('Hash of spec.source as it was when this status was computed.'),
     digest: z.string().max(71).optional().describe('Digest of the file that the source resolved to.'),
     version: z.int().min(1).optional().describe('The version that has this file.'),
   })
@@ -66,11 +66,11 @@ export const OriginStatus = z
       .string()
       .max(2048)
       .optional()
-      .describe('The storageUri, with its tag or branch resolved, and without its query.'),
+      .describe('The storageUri of the file, with any tag or branch resolved and any URL query removed.'),
     digest: z.string().max(71).describe('sha256 of the file as it was supplied.'),
   })
   .describe(
-    'Where an imported version comes from. Absent for a trained version, and for one that Tributary 0.2.0 or older stored.',
+    'Where an imported version comes from. Absent if a campaign trained the version, or if Tributary 0.2.0 or older stored it.',
   )
 
 export const ImportsStatus = z
@@ -83,4 +83,4 @@ export const ImportsStatus = z
     }),
   )
   .max(50)
-  .describe('The first and the latest imports. They keep a hub that lost its volume from importing again.')
+  .describe('The first and latest imports, so that a hub that loses its volume does not repeat them.')

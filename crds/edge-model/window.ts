@@ -16,7 +16,7 @@ export const Window = z
       .max(1e9)
       .optional()
       .describe(
-        'Stride between windows, aligned to fixed times so that windows are stable when old rows are deleted. If unset, a window starts at every row. Without a time column, rows are one second apart.',
+        'Seconds from the start of one window to the start of the next. The starts are aligned to fixed times, so deleting old rows does not shift the windows. If unset, a window starts at every row. If the data has no time column, rows count as one second apart.',
       ),
     maximumGapSeconds: z
       .number()
@@ -26,7 +26,7 @@ export const Window = z
       .describe('Largest time gap between consecutive rows within a window. Unlimited if unset.'),
   })
   .describe(
-    "Builds each sample from consecutive rows of one group, in time order, as defined by the DeviceProfile's data set. If unset, each row is a sample.",
+    "Builds each sample from consecutive rows of one group, such as the last ten readings of one machine. The DeviceProfile's data set defines the groups and the time order. If unset, each row is a sample.",
   )
 
 /** The scaling parameters for all values of a window must fit in one message. */

@@ -14,7 +14,7 @@ export const SiteSpec = z
       .max(64)
       .meta({ 'x-kubernetes-list-type': 'set' })
       .describe(
-        'Namespaces whose campaigns and models may select the site. It can download all models in them.',
+        'Namespaces whose campaigns and models may select the site. The site can download every model in these namespaces.',
       ),
   })
   .describe('Who the site is, and what it may reach.')
@@ -25,12 +25,12 @@ const text = (length: number, description: string): z.ZodString =>
 
 const SiteCampaignStatus = z.object({
   namespace: text(63, 'Namespace of the FederatedRound.'),
-  name: text(253, 'Its name.'),
-  uid: text(64, 'Its UID.'),
-  terms: text(71, "Digest of the campaign's settings that the site was offered or has answered."),
+  name: text(253, 'Name of the FederatedRound.'),
+  uid: text(64, 'UID of the FederatedRound.'),
+  terms: text(71, 'Digest of the campaign settings to which `state` applies.'),
   state: z
     .enum(['Offered', 'AwaitingApproval', 'Accepted', 'Refused'])
-    .describe('Offered until the site answers; then AwaitingApproval, Accepted or Refused.'),
+    .describe('Offered until the site answers. Its answer is AwaitingApproval, Accepted or Refused.'),
   since: z.iso.datetime().describe('When the state began.'),
   message: text(512, 'Why the site has refused, or why its training process is not running.').optional(),
   identityKey: text(43, "The site's public key for secure aggregation in this campaign.").optional(),
@@ -40,7 +40,7 @@ export type SiteCampaignStatus = z.output<typeof SiteCampaignStatus>
 export const SiteStatus = z
   .object({
     observedGeneration: ObservedGeneration,
-    conditions: Conditions.optional().describe('Ready, which is True while the site is connected.'),
+    conditions: Conditions.optional().describe('The condition Ready is True while the site is connected.'),
     lastContactTime: z.iso
       .datetime()
       .optional()
@@ -49,12 +49,12 @@ export const SiteStatus = z
     serves: z
       .boolean()
       .optional()
-      .describe("False if the site's policy turns serving off. No EdgeModel then selects it."),
+      .describe("False if the site's policy turns serving off. In that case, no EdgeModel selects the site."),
     collects: z
       .boolean()
       .optional()
       .describe(
-        "True if the site's owner has given it a profile with sensors. Only then does it get campaigns on a sensor's data.",
+        "True if the site's owner has configured sensors there. Only then is the site offered campaigns that train on a sensor's data.",
       ),
     problems: z
       .array(
@@ -74,7 +74,7 @@ export const SiteStatus = z
       .max(64)
       .optional()
       .describe('The unfinished campaigns that select the site.'),
-    preflight: text(8192, 'The answer to a running tributary preflight, as JSON.').optional(),
+    preflight: text(8192, "The site's answer to a running `tributary preflight`, as JSON.").optional(),
   })
   .describe('Observed state.')
 export type SiteStatus = z.output<typeof SiteStatus>
