@@ -26,16 +26,18 @@ const RecordedSpec = z.object({}).meta({ 'x-kubernetes-preserve-unknown-fields':
 const Campaign = z.object({
   name: ObjectName.describe('Name of the FederatedRound.'),
   uid: z.string().max(64).describe('UID that the campaign had when it ran. A restore does not change it.'),
-  createdAt: z.iso.datetime().describe('When it was created.'),
+  createdAt: z.iso.datetime().describe('When the FederatedRound was created.'),
   task: z.string().max(32).describe('Training, Evaluation or Statistics.'),
-  model: ObjectName.optional().describe('Name of its EdgeModel, which owns the record.'),
-  copyOf: ObjectName.optional().describe('The campaign that retraining copied to create this one.'),
+  model: ObjectName.optional().describe("Name of the campaign's EdgeModel, which owns the record."),
+  copyOf: ObjectName.optional().describe('The campaign that automatic retraining copied to create this one.'),
   spec: RecordedSpec.describe("The campaign's last spec, without the fields listed in omittedFields."),
   omittedFields: z
     .array(z.string().max(256))
     .max(MAX_OMITTED_FIELDS)
     .optional()
-    .describe('Fields of the spec that could name a node or hold a secret, or that did not fit.'),
+    .describe(
+      'Fields left out of campaign.spec, because they could name a node or hold a secret, or because they were too large.',
+    ),
 })
 
 const Best = BestStatus.extend({
@@ -58,10 +60,10 @@ const Best = BestStatus.extend({
 
 const Statistics = StatisticsStatus.omit({ zones: true, omittedZones: true }).extend({
   omittedZones: count(
-    'Number of zones in the result. The record omits them all, because a zone may be a single node.',
+    'Number of zones that the task had statistics for. The record omits all statistics of zones, because a zone may be a single node.',
   ).optional(),
-  omittedGroups: count('Groups that did not fit.').optional(),
-  omittedColumns: count('Columns that did not fit.').optional(),
+  omittedGroups: count('Number of groups left out to keep the record small.').optional(),
+  omittedColumns: count('Number of columns left out to keep the record small.').optional(),
 })
 
 export const CampaignRecordSpec = z
@@ -69,29 +71,31 @@ export const CampaignRecordSpec = z
     formatVersion: z
       .int()
       .min(1)
-      .describe('Version of this format: 1. The operator never rewrites a newer one.'),
+      .describe(
+        "Version of the record's format: 1. The operator never rewrites a record with a newer format than it knows.",
+      ),
     campaign: Campaign.describe('The FederatedRound.'),
     outcome: z
       .enum(['Running', 'Completed', 'Failed', 'Deleted'])
       .describe(
         'How the campaign ended. Running: it has not ended yet, which includes waiting and being suspended. Deleted: it was removed before it ended.',
       ),
-    reason: z.string().max(64).optional().describe('Reason of its Complete or Failed condition.'),
-    startedAt: z.iso.datetime().describe('Start of round 1, or campaign.createdAt if that is unknown.'),
-    endedAt: z.iso.datetime().optional().describe('When it ended. Omitted while it runs.'),
+    reason: z.string().max(64).optional().describe("Reason of the campaign's Complete or Failed condition."),
+    startedAt: z.iso.datetime().describe('When round 1 started or, if unknown, campaign.createdAt.'),
+    endedAt: z.iso.datetime().optional().describe('When the campaign ended. Omitted while it runs.'),
     updatedAt: z.iso.datetime().describe('When the operator last wrote the record.'),
     metric: z.string().max(32).optional().describe("METRIC column, as in the FederatedRound's status."),
     metricName: z.string().max(63).optional().describe('Name of the metric in the METRIC column.'),
     metricCoverage: CoverageColumn,
-    baseVersion: count('Version of the EdgeModel that it started from, or that it evaluated.').optional(),
-    modelVersion: z.string().max(16).optional().describe('Last version that it published, such as v3.'),
+    baseVersion: count('Version of the EdgeModel that the campaign started from or evaluated.').optional(),
+    modelVersion: z.string().max(16).optional().describe('Last version published, such as v3.'),
     publishedRound: z.int().min(1).optional().describe('Round that modelVersion was made from.'),
     roundCounts: z
       .object({
         finished: count('All finished rounds: kept + thinned + missing.'),
         kept: count('Rounds in this record.'),
-        thinned: count('Rounds that were dropped to fit the size limits.'),
-        missing: count('Rounds that both the hub and the status had lost, as after an upgrade from 0.2.0.'),
+        thinned: count('Rounds that were left out to keep the record within its size limits.'),
+        missing: count('Rounds that were lost from the hub and the status before they were recorded.'),
         stride: z
           .int()
           .min(1)
@@ -99,12 +103,12 @@ export const CampaignRecordSpec = z
             'The record keeps every Nth round, where N is this number. It also keeps the first, best and last round.',
           ),
       })
-      .describe('What became of the rounds.'),
-    rounds: z.array(RecordedRound).max(MAX_RECORDED_ROUNDS).describe('The kept rounds, oldest first.'),
+      .describe("How many of the campaign's rounds the record holds, and how many it lacks."),
+    rounds: z.array(RecordedRound).max(MAX_RECORDED_ROUNDS).describe('The recorded rounds, oldest first.'),
     guarantee: GuaranteeStatus.optional(),
     initial: InitialStatus.optional(),
     baseline: Baseline.optional().describe(
-      'A trivial predictor that the model should beat, as last evaluated.',
+      'A trivial predictor that the model should beat, with its most recent metrics.',
     ),
     evaluators: EvaluatorsStatus.omit({ notes: true })
       .optional()

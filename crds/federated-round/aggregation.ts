@@ -28,7 +28,7 @@ const Clipping = z
   })
   .meta(validations(...memberRules(CLIPPINGS)))
   .describe(
-    'Scales each update down to a norm, which limits the influence of one node. The norm covers running statistics too. A late update is clipped with the norm of its own round. Default: no clipping.',
+    'Limits the influence of one node by scaling large updates down to a maximum norm. The norm is computed over the whole update, including running statistics such as those of BatchNormalization. A late update is clipped to the maximum of the round that it was trained for. Default: no clipping.',
   )
 
 export const Aggregation = z
@@ -45,7 +45,7 @@ export const Aggregation = z
     maxSamples: BOUNDS.maxSamples
       .optional()
       .describe(
-        "Limits an update's weight in the merge. If a node claims more samples than this, only this many count. Unlimited if unset.",
+        "Limits an update's weight in the merge, which is its number of samples. If a node reports more samples than this, only this many count. Unlimited if unset.",
       ),
   })
   .prefault({})

@@ -2,14 +2,14 @@
 import * as z from 'zod'
 
 const Note = z.object({
-  message: z.string().max(512).describe('A guess that a node made while reading its data, or a warning.'),
+  message: z.string().max(512).describe("A warning about a node's data, or a guess made in reading it."),
   count: z.int().min(1).describe('Number of nodes with this note.'),
   node: z.string().max(253).describe('The first node with this note, in order of name.'),
 })
 
 const Dropping = z.object({
   node: z.string().max(253).describe('Name of the node.'),
-  message: z.string().max(512).describe('The share of its data that the node dropped, and counts by reason.'),
+  message: z.string().max(512).describe('The share of data that the node skipped, with counts by reason.'),
 })
 
 export const DataStatus = z
@@ -24,8 +24,8 @@ export const DataStatus = z
       .describe(
         'Skipped lines, rows, samples and files, by reason. docs/reference/formats.md#skipped-data lists the reasons.',
       ),
-    notes: z.array(Note).max(10).optional().describe('The most frequent notes.'),
-    droppingNodes: z.int().min(1).optional().describe('Nodes that drop more than 1 % of their data.'),
-    dropping: z.array(Dropping).max(50).optional().describe('The first 50 of droppingNodes, by name.'),
+    notes: z.array(Note).max(10).optional().describe("The nodes' most frequent notes on their data."),
+    droppingNodes: z.int().min(1).optional().describe('How many nodes skip more than 1 % of their data.'),
+    dropping: z.array(Dropping).max(50).optional().describe('The first 50 nodes counted in droppingNodes.'),
   })
-  .describe('Data statistics summed over the nodes of recent rounds, reported with each evaluation.')
+  .describe('How much data the nodes of recent rounds read and skipped. Reported with each evaluation.')

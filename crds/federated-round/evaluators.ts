@@ -12,29 +12,29 @@ export const Evaluators = z
       .max(32)
       .meta({ 'x-kubernetes-list-type': 'set' })
       .describe(
-        "DeviceProfiles in the same namespace. Their nodes and sites never train in this campaign, even if a participants' profile selects them too.",
+        'DeviceProfiles in the same namespace that select the evaluators. These nodes and sites never train in this campaign, even if participants.profiles selects them too.',
       ),
     dataset: ObjectName.optional().describe(
-      'Name of the data set in these profiles. It must have no PrivacyBudget. Default: spec.dataset.',
+      'Name of the data set in evaluators.profiles. No PrivacyBudget may cover that data set. Default: spec.dataset.',
     ),
     chooseRound: z
       .boolean()
       .optional()
-      .describe("If true, until and BestRound use the evaluators' metrics instead of the held-out ones."),
+      .describe("If true, spec.until and BestRound use the evaluators' metrics, not the held-out ones."),
     mustImprove: z
       .boolean()
       .optional()
       .describe(
-        "If true, a round is published only if its until.metric, or else its loss, beats that of the base version on the evaluators' data. If either score is missing, the round is not published.",
+        "If true, a round is published only if it beats the version that the campaign started from. Both are scored on the evaluators' data by until.metric, or by loss if spec.until is unset. If either score is missing, the round is not published.",
       ),
     unprotected: z
       .boolean()
       .optional()
       .describe(
-        "Must be true with spec.privacy. It confirms that no protection covers the evaluators' data.",
+        "Must be true if spec.privacy is set. With it, you acknowledge that spec.privacy does not protect the evaluators' data.",
       ),
   })
-  .describe("Nodes that never train, and score each round's model on all their rows.")
+  .describe("Nodes that never train. They score each round's model on all their rows.")
 
 const NONE = '!has(self.evaluators)'
 const isSet = (field: string): string => `(has(self.evaluators.${field}) && self.evaluators.${field})`
@@ -59,15 +59,15 @@ export const evaluatorRules: Rule[] = [
 
 export const EvaluatorScores = z
   .object({
-    nodes: count('Evaluators whose samples are in the metrics.'),
-    expected: count('Evaluators that the campaign had.'),
-    samples: count('Samples behind the metrics.'),
-    metrics: Metrics.describe("Metrics of the merged model over all of these evaluators' samples."),
+    nodes: count('Number of evaluators whose samples the metrics cover.'),
+    expected: count('Number of evaluators that were expected to send a score.'),
+    samples: count('Number of samples that the metrics cover.'),
+    metrics: Metrics.describe('Metrics of the merged model on the samples of all evaluators together.'),
     partial: z
       .boolean()
       .optional()
       .describe(
-        "True if an evaluator's score is missing or its data has changed. chooseRound and mustImprove then do not use these metrics.",
+        "True if an evaluator sent no score, or if an evaluator's data has changed. In that case, evaluators.chooseRound and evaluators.mustImprove ignore these metrics.",
       ),
   })
   .describe('The scores of the nodes that only evaluate.')
@@ -75,27 +75,27 @@ export type EvaluatorScores = z.output<typeof EvaluatorScores>
 
 export const EvaluatorsStatus = EvaluatorScores.extend({
   round: count('The round that was scored.'),
-  metricName: z.string().max(63).describe('The metric that decides: until.metric, or else loss.'),
-  base: Metrics.optional().describe('Metrics of the base version on the same samples.'),
+  metricName: z.string().max(63).describe('The metric for comparisons: until.metric if set, else loss.'),
+  base: Metrics.optional().describe("Metrics of the campaign's starting version, on the same samples."),
   improved: z
     .boolean()
     .optional()
-    .describe('Whether the round beats the base version in metricName. Unset if either score is missing.'),
+    .describe('Whether the round beats the starting version on metricName. Unset if either has no score.'),
   choseRound: z
     .boolean()
     .optional()
-    .describe('True if until or BestRound used these samples, which makes the metrics slightly optimistic.'),
+    .describe('True if these scores chose the best or last round. The metrics are then slightly optimistic.'),
   skipped: z
     .record(z.string().max(63), z.int().min(0))
     .meta({ maxProperties: 64 })
     .optional()
-    .describe('Rows or samples that the evaluators left out, by reason, as in status.data.'),
+    .describe('Number of rows or samples that the evaluators skipped, by reason, as in status.data.skipped.'),
   notes: z
     .array(z.string().max(512))
     .max(MAX_NOTES)
     .optional()
-    .describe("Metrics that are undefined, and notes on the evaluators' data."),
+    .describe("Notes on the evaluators' data, and on metrics that could not be computed."),
 }).describe(
-  "The evaluators' scores of the newest finished round. If the campaign has chosen an earlier round as its result, they describe that round instead.",
+  "The evaluators' scores for the newest finished round. If the campaign has chosen an earlier round as its result, the scores are for the chosen round.",
 )
 export type EvaluatorsStatus = z.output<typeof EvaluatorsStatus>

@@ -25,7 +25,7 @@ const ModelRef = z
     'The EdgeModel to train or evaluate, in the same namespace. Required unless task.type is Statistics. Immutable.',
   )
 
-/** The hub needs up to 28 s to notice a link that was cut without a reset, so it could not keep a shorter time. */
+/** The hub needs up to 28 s to notice a link that was cut without a TCP reset. It cannot honor a shorter timeout. */
 const MIN_OFFLINE_SECONDS = 30
 
 const Completion = z
@@ -36,17 +36,17 @@ const Completion = z
       .max(10000)
       .default(1)
       .describe(
-        'Quorum: accepted updates required by the deadline for a round to count. A round also needs this many eligible nodes to start.',
+        'The quorum: the number of accepted updates that a round needs by its deadline. A round starts only if at least this many nodes are eligible.',
       ),
     deadlineSeconds: seconds(1, 604800)
       .default(600)
       .describe(
-        'Seconds from the start of a round or attempt until it closes with the updates received so far.',
+        'Seconds after which a round closes with the updates received so far. Each attempt at the round gets this time anew.',
       ),
     offlineSeconds: seconds(MIN_OFFLINE_SECONDS, 604800)
       .optional()
       .describe(
-        'Once a round has its quorum, it stops waiting for a node whose last contact is this many seconds ago. The node is then late; see lateUpdates. A change applies to the open round. If unset, the round waits until its deadline, so nodes can train offline.',
+        "A round that has its quorum stops waiting for a node that has been silent for this many seconds. If that node's update still arrives, lateUpdates decides whether it counts. An edit of this field also applies to the open round. If unset, the round waits until its deadline, so that nodes can train offline.",
       ),
     maxAttempts: z
       .int()
@@ -54,7 +54,7 @@ const Completion = z
       .max(100)
       .default(3)
       .describe(
-        'Total attempts per round before the campaign fails with QuorumNotReached. Accepted updates carry over to the next attempt. If the quorum is reached only after the last attempt, the round gets one more.',
+        'Number of attempts that a round gets to reach its quorum. After that, the campaign fails with QuorumNotReached. Accepted updates carry over to the next attempt. If late updates complete the quorum after the last attempt, the round gets one extra attempt to merge them.',
       ),
   })
   .prefault({})
@@ -71,7 +71,7 @@ const PodTemplate = z
       .max(32)
       .default([{ key: 'node-role.kubernetes.io/edge', operator: 'Exists' }])
       .describe(
-        'Tolerations of the training pods. The operator adds those for unreachable and not-ready nodes.',
+        'Tolerations of the training pods. The operator adds tolerations for unreachable and not-ready nodes.',
       ),
     imagePullSecrets: z
       .array(z.object({ name: ObjectName.describe('Name of the Secret.') }))
@@ -122,13 +122,13 @@ export const FederatedRoundSpec = z
       .max(100000)
       .optional()
       .describe(
-        'Number of rounds; with trainer.type Trees, each round adds a tree. Required to train. May be changed while the campaign runs.',
+        'Number of rounds. A campaign that trains must set it, and you can change it while the campaign runs. With trainer.type Trees, each round adds a tree.',
       ),
     suspend: z
       .boolean()
       .default(false)
       .describe(
-        'If true, no new round starts and the training pods are deleted after the current one. Accepted updates are kept.',
+        'If true, no new round starts, and the operator deletes the training pods once the current round has ended. Accepted updates are kept.',
       ),
     participants: Participants,
     evaluators: Evaluators.optional(),
@@ -136,7 +136,7 @@ export const FederatedRoundSpec = z
     startDeadlineSeconds: seconds(1, 2592000)
       .default(3600)
       .describe(
-        'Seconds that a round may wait for enough eligible nodes before the campaign fails with StartDeadlineExceeded. Waiting for a window, a data allowance or charge does not count.',
+        "Seconds that a round may wait for enough eligible nodes. After that, the campaign fails with StartDeadlineExceeded. The clock stops while the round waits for a time window, for a node's daily data allowance, or for batteries to charge.",
       ),
     activeDeadlineSeconds: seconds(1, 31536000)
       .optional()
@@ -144,7 +144,7 @@ export const FederatedRoundSpec = z
     maxOfflineSeconds: seconds(60, 2592000)
       .default(86400)
       .describe(
-        'Seconds that a node may be unreachable before its training pod is abandoned. Until then the pod is not evicted and its token stays valid. Changes apply only to new pods.',
+        'Seconds that a node may be unreachable before the operator gives up on its training pod. Until then, the pod is not evicted and its token stays valid. Changes apply only to new pods.',
       ),
     trainer: Trainer.optional(),
     training: Training.optional(),
@@ -161,7 +161,7 @@ export const FederatedRoundSpec = z
       .enum(['OnCompletion', 'EveryRound', 'BestRound', 'Never'])
       .default('OnCompletion')
       .describe(
-        'When the merged model becomes a new version of the EdgeModel. BestRound: on completion, the round with the best until.metric, or else the lowest loss.',
+        'When the merged model is published as a new version of the EdgeModel. BestRound: when the campaign completes, it publishes the round with the best until.metric. If `until` is unset, that is the round with the lowest loss.',
       ),
     template: PodTemplate,
   })

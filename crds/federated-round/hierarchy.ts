@@ -22,7 +22,7 @@ const CountOrPercentage = z.union([z.int().min(1).max(10000), z.string().max(4).
 const Controller = z
   .object({
     nodeSelector: LabelSelector.optional().describe(
-      'Nodes that may run the controller of their zone. If unset, any node in the zone, even one that does not train.',
+      "Selects the nodes that may run their zone's edge controller. If unset, any node in the zone may run it, even a node that does not train.",
     ),
     port: z
       .int()
@@ -30,25 +30,25 @@ const Controller = z
       .max(65535)
       .optional()
       .describe(
-        'Host port on which the controller listens. If unset, it picks and announces a free port. With a fixed port, a node can run only one controller at a time.',
+        'Host port on which the edge controller listens. If unset, the controller picks a free port and announces it. With a fixed port, a node can run only one controller at a time.',
       ),
     resources: ResourceRequirements.prefault({
       requests: { cpu: '100m', memory: '192Mi' },
       limits: { memory: '512Mi' },
     }).describe('Resources of the controller.'),
     priorityClassName: ObjectName.optional().describe(
-      "PriorityClass of the controllers, on which their zones' updates depend. If unset, the cluster's default applies.",
+      "PriorityClass of the edge controllers' pods. All updates of a zone pass through its controller. If unset, the cluster's default applies.",
     ),
     lostAfterSeconds: seconds(0, 604800)
       .default(60)
       .describe(
-        'A controller counts as lost after this many seconds in which its node is not Ready and it is disconnected from the hub. Kubernetes needs about 50 s to notice an unreachable node. A deleted node is lost immediately. A pod that cannot start (image pull failure, crash loop) gets the same timeout, but at least a minute. That timeout doubles with each new placement, up to an hour.',
+        'Seconds after which an edge controller counts as lost. The time runs while its node is not Ready and the controller is also disconnected from the hub. Kubernetes first needs about 50 s to notice an unreachable node. If the node is deleted, the controller is lost at once. A controller whose pod cannot start, for example in a crash loop, gets the same time but at least a minute. This time to start doubles with each new controller of the zone, up to an hour.',
       ),
     whenLost: z
       .enum(['Replace', 'UseHub'])
       .default('Replace')
       .describe(
-        'Replace: move the controller to another node in the zone, if any. UseHub: the nodes connect directly to the hub until it is back.',
+        "What happens when an edge controller is lost. Replace: it moves to another node in the zone, if there is one. UseHub: the zone's nodes connect directly to the hub until the controller is back.",
       ),
   })
   .prefault({})
@@ -56,15 +56,15 @@ const Controller = z
 
 const Zones = z.object({
   nodeLabel: LabelKey.default(DEFAULT_ZONE_LABEL).describe(
-    'Node label whose value is the zone. Nodes without a value connect directly to the hub. Immutable.',
+    "Node label whose value names the node's zone. Nodes without such a value connect directly to the hub. Immutable.",
   ),
   minUpdates: CountOrPercentage.default(1).describe(
-    'Quorum of a zone: a number of updates, or a percentage (rounded up) of its selected nodes, capped at the number selected. A zone below quorum at its deadline sends nothing; with lateUpdates Carry or Discount its updates count in a later round.',
+    "Quorum of a zone: a number of updates, or a percentage (rounded up) of the zone's nodes that were selected for the round. The quorum never exceeds the number of these nodes. A zone that misses its quorum at its deadline sends nothing. With lateUpdates Carry or Discount, the zone's updates then count in a later round.",
   ),
   deadlineSeconds: seconds(1, 604799)
     .optional()
     .describe(
-      'Seconds from the start of a round until a zone closes with the updates received so far. Must be less than completion.deadlineSeconds, to leave time for the upload. Defaults to 80 % of it.',
+      'Seconds from the start of a round until a zone closes with the updates received so far. Must be less than completion.deadlineSeconds, so that the zone has time to upload its sum. Default: 80 % of completion.deadlineSeconds.',
     ),
   controller: Controller,
 })
@@ -75,13 +75,13 @@ export const Hierarchy = z
       .enum(['Flat', 'Zones'])
       .default('Flat')
       .describe(
-        'Flat: all nodes send updates to the hub. Zones: nodes send them to the edge controller of their zone, which merges them and forwards one intermediate update.',
+        'Flat: all nodes send their updates to the hub. Zones: nodes send their updates to the edge controller of their zone, which forwards only their weighted sum.',
       ),
     zones: Zones.optional().describe('Parameters of type Zones.'),
   })
   .meta(validations(...memberRequiresType('Zones')))
   .prefault({})
-  .describe('Aggregation topology. type and zones.nodeLabel are immutable.')
+  .describe('Whether updates go through zones to the hub. `type` and zones.nodeLabel are immutable.')
 
 type Hierarchy = z.output<typeof Hierarchy>
 export type Zones = z.output<typeof Zones>

@@ -7,7 +7,7 @@ export const LateUpdates = z
   .enum(['Drop', 'Carry', 'Discount'])
   .default('Drop')
   .describe(
-    'Handling of updates that arrive after their round closed. Drop: discard them; nodes abandon training for a closed round. Carry: count them in the next open round, up to 9 rounds later; nodes keep training. Discount: like Carry, with the weight divided by sqrt(1 + rounds late). Immutable.',
+    "What happens to an update that arrives after its round has closed. Drop: the update is discarded, and nodes stop training when their round closes. Carry: nodes keep training, and the update counts in the next open round if it is at most 9 rounds late. Discount: like Carry, but the update's weight is divided by sqrt(1 + number of rounds that it is late). Immutable.",
   )
 
 /** Only strategies that sum updates can use late updates. Strategies that track or compare nodes cannot. */

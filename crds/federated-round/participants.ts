@@ -16,7 +16,7 @@ const Selection = z
       ),
   })
   .describe(
-    'How nodes are drawn. If set, rounds skip the nodes that are expected to miss the deadline. A skipped node whose link is fast enough is probed, that is, asked again now and then. If unset, the draw is random and includes slow nodes.',
+    'How each round chooses its nodes. If this field is set, rounds skip the nodes that are expected to miss the deadline. Now and then, a round probes a skipped node: it asks the node again, to see whether it has become faster. A node whose link is too slow is never probed. If unset, the choice is random and includes slow nodes.',
   )
 
 export const Participants = z
@@ -36,7 +36,7 @@ export const Participants = z
       .max(10000)
       .optional()
       .describe(
-        'Maximum number of nodes that are drawn for each round. overProvision and probes of slow nodes can add more. With FedBuff, the maximum number of nodes that train at once. Default: every matching Ready node.',
+        'Maximum number of nodes that are chosen for each round. A round asks more nodes only with overProvision, or when it probes a slow node (see `selection`). With FedBuff, this is the maximum number of nodes that train at once. Default: every matching Ready node.',
       ),
     overProvision: z
       .number()
@@ -44,19 +44,19 @@ export const Participants = z
       .max(3)
       .optional()
       .describe(
-        'Factor by which a round asks more nodes than perRound, rounded up: with 1.3 and perRound 10, it asks 13. The round closes with the first perRound updates. If unset, the round waits for every node that it asked.',
+        'Makes a round ask more nodes than it needs: perRound times this factor, rounded up. With 1.3 and perRound 10, a round asks 13 nodes and closes with the first 10 updates. If unset, the round waits for every node that it asked.',
       ),
     selection: Selection.optional(),
     minCharge: patternString(/^([1-9][0-9]?|100)%$/, 4, 'a percentage from 1% to 100%')
       .optional()
-      .describe('A node on battery is asked only with at least this charge, such as 40%.'),
+      .describe('Minimum charge that a node on battery needs to take part in a round, such as 40%.'),
     maxRefusals: z
       .int()
       .min(1)
       .max(100)
       .optional()
       .describe(
-        'A node is no longer drawn once this many of its updates were rejected. At most ten rejections count per node and round. Unlimited if unset.',
+        "Once this many of a node's updates have been rejected, rounds stop choosing the node. In one round, at most ten rejections count against a node. Unlimited if unset.",
       ),
     readmit: Readmit.optional(),
     windows: z
@@ -66,7 +66,7 @@ export const Participants = z
       .optional()
       .meta({ 'x-kubernetes-list-type': 'atomic' })
       .describe(
-        'When rounds may run. A round starts only if its deadlines end within the window. If the window is too short for that, a round may start in the first half of the window. Windows that touch or overlap count as one. If unset, at any time.',
+        'Time windows in which rounds may run. A round starts only if its deadlines for training and evaluation would pass before the window closes. If the whole window is shorter than these deadlines, a round may start at any time in its first half. Windows that touch or overlap count as one. If unset, rounds may run at any time.',
       ),
   })
   .meta(

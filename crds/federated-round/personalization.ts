@@ -13,12 +13,12 @@ export const Personalization = z
       .enum(['Global', 'Personalized'])
       .optional()
       .describe(
-        "The model that agents serve for this campaign's versions. Global (if omitted): the published file. Personalized: the published file with the node's own parameters, which stay on the node; nodes without any serve the global model.",
+        "Which model the agents serve for this campaign's versions. Global (the default): the published file. Personalized: each agent inserts its node's own parameters into the published file. These parameters never leave the node. A node that has none serves the global model.",
       ),
   })
   .meta(validations(...memberRules(PERSONALIZATIONS)))
   .describe(
-    'Trains a personalized model on each node. Metrics then refer to these models; the global model is published. Immutable.',
+    "Trains a personalized model on each node. The campaign's metrics then describe the personalized models, but the published version is the global model. Immutable.",
   )
 
 export function servesPersonalized(spec: {

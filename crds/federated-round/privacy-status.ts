@@ -10,23 +10,27 @@ export const MetricError = z
   .number()
   .min(0)
   .optional()
-  .describe('Standard deviation of the noise in the metric. Set only with privacy.guarantee.')
+  .describe('Standard deviation of the noise added to the metric. Set only with privacy.guarantee.')
 
 export const GuaranteeStatus = z
   .object({
-    type: z.string().max(32).describe('The protected unit: Nodes, Rows, or Groups with rows.groupBy.'),
+    type: z.string().max(32).describe('What is protected: Nodes, Rows, or Groups (if rows.groupBy is set).'),
     groupBy: ProtectedColumns,
-    spentEpsilon: z.number().min(0).describe('Epsilon of the rounds in spentRounds, rounded up.'),
-    spentRounds: count('Rounds that have been merged (Nodes) or assigned to nodes (Rows).'),
-    epsilon: z.number().describe('Epsilon after maxRounds rounds, from the spec.'),
-    delta: z.number().describe('The delta that epsilon and spentEpsilon hold for, from the spec.'),
+    spentEpsilon: z.number().min(0).describe('Privacy loss (epsilon) of the spent rounds, rounded up.'),
+    spentRounds: count(
+      'Number of rounds spent so far. With type Nodes, a round is spent when the hub merges it. Otherwise, it is spent when the hub assigns it to the nodes.',
+    ),
+    epsilon: z.number().describe("The spec's epsilon: the privacy loss after maxRounds rounds."),
+    delta: z.number().describe("The spec's delta. It applies to both epsilon and spentEpsilon."),
     noiseMultiplier: z
       .number()
       .describe(
-        'Standard deviation of the noise divided by the clipping norm, per round (Nodes) or step (Rows).',
+        'Standard deviation of the noise, as a multiple of the clipping norm. Type Nodes adds the noise once per round, and the other types in each training step.',
       ),
   })
-  .describe('Differential privacy of this campaign alone. Versions and PrivacyBudgets show totals.')
+  .describe(
+    "Privacy loss of this campaign alone. For the total of several campaigns, see the EdgeModel's versions or a PrivacyBudget.",
+  )
 export type GuaranteeStatus = z.output<typeof GuaranteeStatus>
 
 export const MAX_GROUPS = 32
@@ -35,11 +39,13 @@ const Group = z.object({
   state: z
     .string()
     .max(32)
-    .describe('Sharing, Sending, Unmasking, Summed, Dissolved, NotOpened or Rejected.'),
+    .describe(
+      'A group passes through Sharing (members exchange secrets), Sending (they upload masked updates) and Unmasking, and ends as Summed. It can instead end as Dissolved (too few members or too little time remained), NotOpened (unmasking failed) or Rejected (the sum is implausible).',
+    ),
   members: count('Nodes in the group.'),
   counted: count("Members whose updates are in the group's sum."),
   clampedValues: count(
-    'Number of parameter changes that were clamped to maxChange. If there are any, maxChange is too small. Omitted if there are none, or if a guarantee hides the number.',
+    'Number of parameter changes that exceeded maxChange and were cut to it. If this field appears, maxChange is too small. Omitted if the number is 0, or if privacy.guarantee hides it.',
   ).optional(),
 })
 
@@ -52,17 +58,17 @@ export const PrivacyStatus = z
         ungrouped: count('Nodes that have trained and wait for a group.'),
       })
       .optional()
-      .describe('Groups of the current round.'),
+      .describe('The groups of nodes that mask their updates together in the current round.'),
   })
-  .describe('State of spec.privacy, or of the masked histograms of trees.')
+  .describe('State of the protections in spec.privacy or, for trees, of the masking of histograms.')
 export type PrivacyStatus = z.output<typeof PrivacyStatus>
 
 export const RoundClipping = z
   .object({
-    norm: z.number().min(0).optional().describe('Norm that updates were scaled down to.'),
-    clipped: count('Updates that exceeded the norm. Omitted if privacy hides the count.').optional(),
+    norm: z.number().min(0).optional().describe('Clipping norm. Larger updates were scaled down to it.'),
+    clipped: count('Number of clipped updates. Omitted if spec.privacy hides the number.').optional(),
     capped: count(
-      'Updates that claimed more than maxSamples. Omitted if privacy hides the count.',
+      'Number of updates whose sample count exceeded maxSamples. Omitted if spec.privacy hides the number.',
     ).optional(),
   })
   .describe('Effect of aggregation.clipping and aggregation.maxSamples.')

@@ -8,7 +8,7 @@ const Rows = z
   .object({
     maximumNorm: BOUNDS.norm
       .default(1)
-      .describe('L2 norm that the gradient of each sample or group is scaled down to.'),
+      .describe('Maximum L2 norm of the gradient of one sample or group. Larger gradients are scaled down.'),
     // The API server rounds a fractional minimum, so a rule has the exact one.
     samplingRate: z
       .number()
@@ -16,18 +16,18 @@ const Rows = z
       .max(1)
       .optional()
       .describe(
-        "Share of a node's samples or groups in each step. A round has training.epochs / samplingRate steps. Every node divides a step's summed gradients by training.batchSize, so a node with more samples moves the model further. Nodes need no minimum number of samples.",
+        "Share of a node's samples (or groups) that each training step uses. A round has training.epochs / samplingRate steps. All nodes divide a step's summed gradients by the same number, training.batchSize. A node with more samples therefore changes the model more. Unlike minRows, this field requires no minimum number of samples.",
       ),
     groupBy: BOUNDS.groupBy
       .meta({ 'x-kubernetes-list-type': 'atomic' })
       .optional()
       .describe(
-        "Protects all rows of a group at a node, such as a patient, instead of one row. It must equal the data set's groupBy, and needs samplingRate. The released metric is then a mean over groups.",
+        "Columns that identify a group of rows, such as a patient's ID. The guarantee then protects all of a group's rows on a node, instead of one row. The list must equal the data set's groupBy, and requires samplingRate. The campaign's metric is then a mean over groups.",
       ),
     minRows: BOUNDS.minRows
       .optional()
       .describe(
-        'Older alternative to samplingRate. Every node is treated as if it had this many training samples, not counting held-out ones. A node with fewer fails with DatasetTooSmall. A higher value needs less noise.',
+        'An older alternative to samplingRate. The noise is computed as if every node had this many training samples, not counting held-out ones. A node with fewer samples fails with DatasetTooSmall. A higher value needs less noise.',
       ),
   })
   .meta(
@@ -53,19 +53,19 @@ const Guarantee = z
     type: z
       .enum(['Nodes', 'Rows'])
       .describe(
-        'Nodes: protects all data of one node; the hub adds the noise and is trusted; for about 100 nodes or more. Rows: protects one sample or group, also from the hub; each node trains with DP-SGD.',
+        'Nodes: protects all data of one node. The hub adds the noise, so you must trust the hub. This type suits campaigns with about 100 nodes or more. Rows: protects one sample or group, even from the hub. Each node adds the noise itself while it trains (DP-SGD).',
       ),
-    epsilon: BOUNDS.epsilon.describe('Privacy loss after maxRounds rounds. A lower value needs more noise.'),
+    epsilon: BOUNDS.epsilon.describe('Privacy loss after maxRounds rounds. Lower means more noise.'),
     delta: BOUNDS.delta.describe(
-      'Probability that the bound fails. Choose it well below 1 / the number of nodes or rows.',
+      'Probability that the privacy loss exceeds epsilon. Choose it well below 1 / N, where N is the number of protected nodes or rows.',
     ),
     maxRounds: BOUNDS.maxRounds.describe(
-      'Rounds that the noise is calibrated for. spec.rounds cannot exceed it.',
+      'Number of rounds that the noise is calibrated for. spec.rounds cannot exceed it.',
     ),
     maxMetric: BOUNDS.norm
       .optional()
       .describe(
-        'Upper bound on each value that enters the metric; values are clamped to 0…maxMetric. A campaign with a guarantee reports only one metric. If maxMetric is set, that metric is until.metric, or else loss. If unset, it is accuracy.',
+        'Noise can hide only a bounded metric, so each value that the metric averages is clamped to the range from 0 to maxMetric. A campaign with a guarantee reports only one metric. Without maxMetric, it reports accuracy. With maxMetric, it reports until.metric, or loss if spec.until is unset.',
       ),
     rows: Rows.optional(),
   })
@@ -74,14 +74,14 @@ const Guarantee = z
 
 const SecureAggregation = z
   .object({
-    minMembers: BOUNDS.minMembers.default(5).describe('Fewest nodes in a group. Groups have at most 32.'),
+    minMembers: BOUNDS.minMembers.default(5).describe('Minimum group size. The maximum is 32 nodes.'),
     maxChange: BOUNDS.norm
       .default(1)
       .describe(
-        'Largest change of one parameter in a round that can be encoded. With aggregation.clipping, the clipping norm applies instead.',
+        'Largest change of one parameter that a masked update can hold. Larger changes are cut to this value. If aggregation.clipping is set, the clipping norm is the limit instead.',
       ),
   })
-  .describe('Nodes mask their updates, so that the hub sees only the sums of groups.')
+  .describe("Groups of nodes mask their updates, so that the hub sees only the sum of each group's updates.")
 
 export const Privacy = z
   .object({ guarantee: Guarantee.optional(), secureAggregation: SecureAggregation.optional() })

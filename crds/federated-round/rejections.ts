@@ -13,13 +13,13 @@ export const Readmit = z
         .int()
         .min(1)
         .max(1_000_000)
-        .describe('Number of its rejected updates to disregard; usually its count in status.rejections.'),
+        .describe("Number of the node's rejections to ignore, usually its count in status.rejections."),
     }),
   )
   .min(1)
   .max(256)
   .meta(BY_NODE)
-  .describe('Nodes that are drawn again after they reached maxRefusals.')
+  .describe('Lets nodes take part again that were excluded because they reached maxRefusals.')
 
 export const RejectionsStatus = z
   .array(
@@ -33,4 +33,4 @@ export const RejectionsStatus = z
   )
   .max(50)
   .meta(BY_NODE)
-  .describe('The 50 nodes with the most updates that were rejected for a fault of the node.')
+  .describe("The 50 nodes with the most rejected updates. Only rejections that were the node's fault count.")

@@ -12,11 +12,11 @@ export const MAX_NOTES = 16
 
 export const count = (what: string): z.ZodInt => z.int().min(0).describe(what)
 const NodeName = z.string().max(253).describe('Name of the node.')
-const ClassName = z.string().max(256).describe('Name of the class, or its index if the EdgeModel has none.')
+const ClassName = z.string().max(256).describe('Name of the class, or its index if classes have no names.')
 
 const ClassMetrics = z.object({
   name: ClassName,
-  support: count('Number of evaluated labels that have this class.'),
+  support: count('Number of evaluated labels that belong to this class.'),
   precision: z
     .number()
     .optional()
@@ -24,7 +24,7 @@ const ClassMetrics = z.object({
   recall: z
     .number()
     .optional()
-    .describe('Share of the labels of this class that the model found. Omitted if it has no labels.'),
+    .describe("Share of this class's labels that were predicted correctly. Omitted if there are none."),
 })
 
 export const ConfusionRow = z.object({
@@ -32,10 +32,10 @@ export const ConfusionRow = z.object({
   predicted: z
     .array(z.int().min(0))
     .max(MAX_CONFUSION_CLASSES)
-    .describe("How often this true class was predicted as each class, in the order of the matrix's rows."),
+    .describe("How often this row's class was predicted as each class. The counts follow the row order."),
 })
 
-const NodeValue = z.object({ node: NodeName, value: z.number().describe('Its value of the metric.') })
+const NodeValue = z.object({ node: NodeName, value: z.number().describe('The metric on this node.') })
 
 const Spread = z.object({
   metric: z.string().max(63).describe('Name of the metric.'),
@@ -45,30 +45,32 @@ const Spread = z.object({
 })
 
 export const Baseline = z.object({
-  type: z.string().max(63).describe('MostFrequentClass, NoChange or Mean.'),
+  type: z.string().max(63).describe('MostFrequentClass, Mean, or NoChange (repeats the last known value).'),
   metrics: Metrics.describe(
-    "The baseline's metrics on the same samples as the model's. A baseline has no loss, and type Mean has no meanAbsoluteError.",
+    "The baseline's metrics, computed on the same samples as the model's metrics. They never include loss. For type Mean, they also lack meanAbsoluteError.",
   ),
 })
 
 export const EvaluationStatus = z
   .object({
     round: count('The round that was evaluated.'),
-    evaluations: count('Nodes that evaluated it.'),
+    evaluations: count('Number of nodes that evaluated the round.'),
     metrics: Metrics.describe('All scalar metrics.'),
     metricError: MetricError,
     coverage: Coverage,
-    nodes: count('Nodes that sent statistics. Metrics that need statistics cover only these nodes.'),
-    samples: count('Evaluated samples of the nodes that sent statistics.'),
+    nodes: count(
+      'Number of nodes that sent statistics: the counts and sums that metrics such as macroF1 and auc are computed from. Such metrics cover only these nodes.',
+    ),
+    samples: count('Number of samples evaluated by the nodes that sent statistics.'),
     withheld: z
       .record(z.string().max(63), z.int().min(0))
       .meta({ maxProperties: 16 })
       .optional()
       .describe(
-        'Number of nodes that sent no statistics, by reason: TooFewSamples, NotFinite, Inconsistent, NotSent, Invalid, NotSupported, NoPredictions or Other.',
+        'Maps each reason to the number of nodes that sent no statistics for metrics such as macroF1. The reasons are TooFewSamples, NotFinite, Inconsistent, NotSent, Invalid, NotSupported, NoPredictions and Other.',
       ),
     baseline: Baseline.optional().describe('A trivial predictor that the model should beat.'),
-    classes: z.array(ClassMetrics).max(MAX_CLASSES).optional().describe('The first 100 classes.'),
+    classes: z.array(ClassMetrics).max(MAX_CLASSES).optional().describe('Metrics of the first 100 classes.'),
     confusion: z
       .array(ConfusionRow)
       .max(MAX_CONFUSION_CLASSES)
@@ -79,7 +81,7 @@ export const EvaluationStatus = z
       .number()
       .optional()
       .describe(
-        'Anomaly scores above this value are anomalies. It is at most 0.6 % above the exact quantile.',
+        "A sample whose anomaly score is above this threshold is an anomaly. The threshold estimates the EdgeModel's anomalyQuantile of the held-out scores, and is at most 0.6 % too high.",
       ),
     notes: z
       .array(z.string().max(512))
@@ -88,13 +90,13 @@ export const EvaluationStatus = z
       .describe('Metrics that are undefined or omitted, and why.'),
   })
   .describe(
-    'Details of the newest evaluated round. If the campaign has published its best round, or its last round before training diverged, they describe that round instead.',
+    'Detailed results of the newest evaluated round. If the campaign published an earlier round, because that was the best round or training diverged after it, this field describes the published round.',
   )
 export type EvaluationStatus = z.output<typeof EvaluationStatus>
 
 export const InitialStatus = z
   .object({
-    evaluations: count('Nodes whose evaluation is in the metrics.'),
+    evaluations: count('Number of nodes whose evaluations the metrics include.'),
     metrics: Metrics.describe('All scalar metrics.'),
     coverage: Coverage,
   })
@@ -104,19 +106,19 @@ export const HeldOutChangedIn = z
   .int()
   .min(1)
   .describe(
-    'First round that a node evaluated on changed held-out samples. If set, the rounds are not comparable and none is the best.',
+    "The first round in which a node's held-out samples had changed. If this field is set, the metrics of different rounds are not comparable, so no round counts as the best.",
   )
 
 export const BestStatus = z
   .object({
-    round: z.int().min(1).describe('Round number; the earliest of equally good rounds.'),
-    metricName: z.string().max(63).describe('The metric that decides: until.metric, or else loss.'),
+    round: z.int().min(1).describe('Number of the best round. In a tie, the earliest round wins.'),
+    metricName: z.string().max(63).describe('The metric that ranks rounds: until.metric if set, else loss.'),
     metrics: Metrics.describe('All scalar metrics of this round, on the held-out samples.'),
     chosenBy: z
       .string()
       .max(32)
       .optional()
-      .describe('Set to Evaluators if their scores chose the round. Omitted if the held-out samples did.'),
+      .describe("Set to Evaluators if the evaluators' scores chose the round. Otherwise omitted."),
     metricError: MetricError,
     coverage: Coverage,
   })

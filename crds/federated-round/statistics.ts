@@ -18,12 +18,12 @@ const Column = z
     binEdges: BinEdges.meta(DISTINCT_NUMBERS)
       .optional()
       .describe(
-        'Edges of the histogram, from which quantiles are estimated. A bin includes its lower edge, and the last bin both edges. If unset, a numeric column gets only a mean and a standard deviation.',
+        "Edges of the histogram's bins. Quantiles are estimated from this histogram. Each bin includes its lower edge, and the last bin also includes its upper edge. If unset, a numeric column gets only a mean and a standard deviation.",
       ),
     categories: categories(128)
       .meta(SET)
       .optional()
-      .describe('Values to count, written as in the column. All other values are counted together.'),
+      .describe('The values to count, spelled as in the data. All other values share one count.'),
   })
   .meta(
     validations(
@@ -58,7 +58,7 @@ export const StatisticsTask = z
       .describe('Columns to describe.'),
     groupBy: z
       .object({
-        column: ColumnName.describe('Name of a categorical column. It must not be listed in columns.'),
+        column: ColumnName.describe('Name of a categorical column. It must not also be in `columns`.'),
         categories: categories(32)
           .meta(SET)
           .describe('Values that each form a group. Rows with any other value form one more group.'),
@@ -73,7 +73,7 @@ export const StatisticsTask = z
       .optional()
       .describe('Quantiles to estimate for the columns with binEdges. Default: 0.25, 0.5 and 0.75.'),
     zoneLabel: LabelKey.optional().describe(
-      'Node label whose values are the zones of the result. Default: topology.kubernetes.io/zone.',
+      'Node label that assigns nodes to zones. The result also has statistics for each zone. Default: topology.kubernetes.io/zone.',
     ),
     minCellCount: z
       .int()
@@ -81,7 +81,7 @@ export const StatisticsTask = z
       .max(1_000_000)
       .optional()
       .describe(
-        "Each node suppresses the bins, categories and groups that have fewer rows than this. If the data set's minCellCount in the DeviceProfile is higher, that value applies.",
+        'To protect single rows, each node leaves out the bins, categories and groups that have fewer rows than this. If the DeviceProfile sets a higher minCellCount for the data set, the higher value applies.',
       ),
   })
   .meta(
@@ -104,27 +104,27 @@ export const StatisticsTask = z
       rule(keepsOrder, 'the lists cannot be changed or reordered: create another FederatedRound'),
     ),
   )
-  .describe('The statistics to compute. Minimum and maximum are not offered, as each reveals one row.')
+  .describe('The statistics to compute. Minimum and maximum are not offered: each would reveal one row.')
 export type StatisticsTask = z.output<typeof StatisticsTask>
 
 const ColumnResult = z.object({
   name: ColumnName.describe('Name of the column.'),
-  count: count('Values that are not missing.'),
-  missing: count('Missing values.'),
+  count: count('Number of values that are not missing.'),
+  missing: count('Number of missing values.'),
   mean: z
     .number()
     .optional()
     .describe(
-      'Mean of the values. If nodes withheld more than half of the values (see withheldFromMean), mean and deviation are omitted.',
+      'Mean of the values. Omitted, as is `deviation`, if withheldFromMean is more than half of the values.',
     ),
   deviation: z.number().optional().describe('Sample standard deviation.'),
   withheldFromMean: count(
-    'Number of values that nodes left out of mean and deviation, because these figures would have revealed single values.',
+    'Number of values that nodes left out of the mean and standard deviation, so as not to reveal single values.',
   ).optional(),
-  histogram: z.array(z.int().min(0)).max(128).optional().describe('Values per bin or category.'),
-  below: count('Values below the first edge.').optional(),
-  above: count('Values above the last edge.').optional(),
-  other: count('Values of no declared category.').optional(),
+  histogram: z.array(z.int().min(0)).max(128).optional().describe('Number of values per bin or category.'),
+  below: count('Number of values below the first bin.').optional(),
+  above: count('Number of values above the last bin.').optional(),
+  other: count('Number of values in none of the listed categories.').optional(),
   suppressed: count(
     'Number of values left out of the histogram and quantiles, because their bin or category had too few rows on a node.',
   ).optional(),
@@ -149,8 +149,8 @@ const Columns = z.array(ColumnResult).max(64).describe('Statistics of each colum
 
 const Part = z.object({
   nodes: count('Nodes that responded.'),
-  rows: count('Rows on these nodes.'),
-  suppressedRows: count('Rows left out of all statistics, because their node or group has too few rows.'),
+  rows: count('Number of rows on the nodes that responded.'),
+  suppressedRows: count('Rows left out of all statistics, because their node or group had too few rows.'),
   suppressedShare: z
     .number()
     .describe('Share of all values, from 0 to 1, that nodes suppressed or withheld to protect single rows.'),
@@ -158,8 +158,14 @@ const Part = z.object({
   groups: z
     .array(
       z.object({
-        category: z.string().max(64).optional().describe('The groupBy value. Omitted for all other rows.'),
-        rows: count('Reported rows of the group.'),
+        category: z
+          .string()
+          .max(64)
+          .optional()
+          .describe(
+            "The group's value in the groupBy column. Omitted for the group of all rows whose value is not in groupBy.categories.",
+          ),
+        rows: count('Number of rows that nodes reported for the group.'),
         columns: Columns,
       }),
     )
@@ -189,7 +195,7 @@ export const StatisticsStatus = Part.extend({
     .optional()
     .describe('The same statistics for each zone. Omitted if no node has a zone label.'),
   omittedZones: count(
-    'Zones that did not fit into the status. The overall statistics include them.',
+    'Number of zones that are not listed, because the status would be too large. The overall statistics include their data.',
   ).optional(),
 }).describe('Result of a Statistics task.')
 export type StatisticsStatus = z.output<typeof StatisticsStatus>

@@ -18,7 +18,7 @@ const AttentionNeeded = z.object({
   reason: z
     .string()
     .max(64)
-    .describe('Why it needs attention, in CamelCase; docs/reference/api.md lists the reasons.'),
+    .describe('Why the node needs attention, in CamelCase; docs/reference/api.md lists the reasons.'),
   message: z.string().max(512).describe('Human-readable details.'),
   details: ParticipantDetails.optional().describe('The facts of the message, in machine-readable form.'),
 })
@@ -45,12 +45,12 @@ const ZoneStatus = z.object({
     .string()
     .max(64)
     .optional()
-    .describe('UID of the pod. Set from when it is observed until the campaign ends.'),
+    .describe("UID of the controller's pod. Set once the pod exists, and cleared when the campaign ends."),
   epoch: z
     .int()
     .min(0)
-    .describe('Number of controller placements in this zone. Controllers of earlier epochs are ignored.'),
-  placedAt: z.iso.datetime().optional().describe('When the controller of this epoch was placed.'),
+    .describe('How often a controller was placed in this zone. All but the latest controller are ignored.'),
+  placedAt: z.iso.datetime().optional().describe("When the zone's latest controller was placed."),
   received: z.int().min(0).describe('Updates that the controller has accepted in the current round.'),
   wanted: z.int().min(0).describe('Nodes of the zone selected for the current round.'),
   message: z.string().max(512).optional().describe('Human-readable details of a problem.'),
@@ -62,14 +62,14 @@ const TrainedOn = z.object({
     .string()
     .max(63)
     .describe(
-      'Requested: set by training.device. Faster: it won the benchmark. NoGpu: the pod has no GPU. GpuFailed: the GPU fails with this model.',
+      "Why the nodes use this accelerator. Requested: training.device names it. Faster: it won the node's benchmark. NoGpu: the pod has no GPU. GpuFailed: the GPU fails with this model.",
     ),
   count: z.int().min(1).describe('Number of nodes that use this accelerator for this reason.'),
   nodes: z.array(z.string().max(253)).max(50).describe('The first 50 of these nodes, by name.'),
   message: z
     .string()
     .max(512)
-    .describe("The first node's report: its step time and the operators that its GPU lacks, or an error."),
+    .describe("The first listed node's error, or its step time and the ONNX operators that its GPU lacks."),
 })
 
 export const FederatedRoundStatus = z
@@ -80,13 +80,13 @@ export const FederatedRoundStatus = z
       .max(64)
       .optional()
       .describe(
-        'UID of the object that the status was written for. It differs after a restore from a backup.',
+        'UID of the FederatedRound that this status was written for. After a restore from a backup, it differs from metadata.uid.',
       ),
     restarted: z
       .string()
       .max(256)
       .optional()
-      .describe('Why the campaign restarted from round 1. Set only if it was restored before it ended.'),
+      .describe('Why the campaign restarted from round 1. Set only after a restore from a backup.'),
     task: z.string().max(32).optional().describe('spec.task.type. Omitted for Training.'),
     phase: z.string().max(32).optional().describe('One-word summary of the conditions.'),
     attention: Attention,
@@ -100,30 +100,30 @@ export const FederatedRoundStatus = z
           .int()
           .min(0)
           .describe(
-            'Updates that the current round expects: one per selected node. With overProvision, this is perRound. With FedBuff, it is the buffer size.',
+            'Number of updates that the current round expects, normally one per selected node. With overProvision, it expects perRound updates. With FedBuff, it expects bufferSize updates.',
           ),
         late: Late,
       })
       .optional()
       .describe('Updates of the current round.'),
-    updatesProgress: z.string().max(32).optional().describe('UPDATES column: received and expected.'),
-    attempt: z.int().min(0).optional().describe('Attempt at the current round, from 1.'),
+    updatesProgress: z.string().max(32).optional().describe('UPDATES column: updates received/expected.'),
+    attempt: z.int().min(0).optional().describe("Number of the round's current attempt, from 1."),
     waitingSince: z.iso
       .datetime()
       .optional()
-      .describe('Time since which the campaign has been waiting for its model or for nodes, if it is.'),
+      .describe('When the campaign began to wait for its model or for nodes. Omitted if it is not waiting.'),
     waitedSeconds: z
       .int()
       .min(0)
       .optional()
       .describe(
-        'Seconds that had counted toward startDeadlineSeconds when its clock last stopped. The clock stops while the campaign waits for a window, a data allowance or battery charge.',
+        'Seconds of waiting that already count toward startDeadlineSeconds, not including the time since waitingSince. Waiting for a time window, a data allowance or battery charge does not count.',
       ),
     nextStart: z.iso
       .datetime()
       .optional()
       .describe(
-        'Earliest start of the next round, while the campaign waits for a window or a data allowance.',
+        "The earliest time at which the next round can start. Set only while the campaign waits for a time window or for a node's daily data allowance.",
       ),
     roundDeadline: z.iso.datetime().optional().describe('Deadline of the current round.'),
     metric: z
@@ -131,7 +131,7 @@ export const FederatedRoundStatus = z
       .max(32)
       .optional()
       .describe(
-        'METRIC column: the metric of the last finished round. If the campaign has published its best round, or its last round before training diverged, the column shows that round instead.',
+        'METRIC column: the metric of the last finished round. If the campaign published an earlier round, because that was the best round or training diverged after it, the column shows the published round.',
       ),
     metricName: z.string().max(63).optional().describe('Name of the metric in the METRIC column.'),
     metricCoverage: CoverageColumn,
@@ -161,7 +161,7 @@ export const FederatedRoundStatus = z
       .meta({ maxProperties: 64, 'x-kubernetes-map-type': 'atomic' })
       .optional()
       .describe(
-        'A hash of each field of the spec when the campaign ended. The operator uses the hashes to report later edits.',
+        'Maps each field of the spec to a hash of the value that it had when the campaign ended. The operator uses the hashes to detect later edits.',
       ),
     privacy: PrivacyStatus.optional(),
     evaluation: EvaluationStatus.optional(),
@@ -176,14 +176,14 @@ export const FederatedRoundStatus = z
       .max(50)
       .optional()
       .describe(
-        'Nodes that need attention, with reasons: ineligible nodes, and participants of the current round.',
+        'Nodes that need attention, each with a reason. The list covers nodes that are not eligible, and participants of the current round that have a problem.',
       ),
     excluded: z
       .record(z.string().max(64), z.int().min(1))
       .meta({ maxProperties: 8 })
       .optional()
       .describe(
-        'Number of nodes that are not asked, by reason: TooSlow, DataAllowanceUsed, LowCharge, OutsideWindow, TooManyRefusals, AwaitingApproval or SiteRefused.',
+        'Maps each reason for leaving nodes out of rounds to the number of such nodes. The reasons are TooSlow, DataAllowanceUsed, LowCharge, OutsideWindow, TooManyRefusals, AwaitingApproval and SiteRefused.',
       ),
     survey: SurveyStatus.optional(),
     data: DataStatus.optional(),
@@ -196,7 +196,7 @@ export const FederatedRoundStatus = z
       .string()
       .max(32)
       .optional()
-      .describe('ZONES column: zones whose edge controller accepts updates, out of all that are not Empty.'),
+      .describe('ZONES column: zones whose controller accepts updates, out of those with eligible nodes.'),
     tiers: z
       .array(ZoneStatus)
       .max(MAX_ZONES)

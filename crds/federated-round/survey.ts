@@ -9,12 +9,12 @@ export const Survey = z
       .max(1_000_000)
       .default(20)
       .describe(
-        'A node reports statistics only if it has this many samples, and only for columns with this many values. It counts rows, not people. A mean of few values would reveal too much.',
+        'A node reports statistics only if it has at least this many samples, because a mean of few values would reveal too much. It also leaves out each column that has fewer values than this. The limit counts rows, not people.',
       ),
   })
   .prefault({})
   .describe(
-    "Before the first round, nodes report their sample count and each column's mean and standard deviation, if the EdgeModel needs them for scaling or imputation. Immutable.",
+    "Settings of the survey, in which nodes report their sample count and each column's mean and standard deviation. The survey runs before the first round if the EdgeModel needs these figures to scale values or to fill in missing ones. Immutable.",
   )
 
 const SurveyedColumn = z.object({
@@ -26,7 +26,7 @@ const SurveyedColumn = z.object({
     .int()
     .min(1)
     .optional()
-    .describe('Nodes that sent a rounded mean and deviation, because exact ones would reveal a value.'),
+    .describe('Number of nodes that rounded their mean and deviation, so as not to reveal a single value.'),
 })
 
 /** Keeps the status small. */
@@ -36,10 +36,10 @@ export const SurveyStatus = z
   .object({
     nodes: z.int().min(0).describe('Nodes that reported statistics.'),
     samples: z.int().min(0).describe('Total training samples.'),
-    columns: z.array(SurveyedColumn).max(MAX_SURVEY_COLUMNS).describe('The first columns of the input.'),
+    columns: z.array(SurveyedColumn).max(MAX_SURVEY_COLUMNS).describe('The first 100 input columns.'),
     label: SurveyedColumn.pick({ mean: true, deviation: true, coarseNodes: true })
       .optional()
-      .describe('Statistics of the labels, if their scale is Standard.'),
+      .describe("Statistics of the labels. Set only if the EdgeModel's output has the scale Standard."),
     classes: z
       .array(
         z.object({
@@ -49,6 +49,6 @@ export const SurveyStatus = z
       )
       .max(MAX_SURVEY_COLUMNS)
       .optional()
-      .describe('The first classes that the EdgeModel declares.'),
+      .describe('The first 100 classes that the EdgeModel declares.'),
   })
   .describe('Statistics of the data on all nodes. Omitted if no survey ran.')

@@ -15,7 +15,7 @@ const EvaluationTask = z
       .min(1)
       .max(2147483647)
       .optional()
-      .describe('Version of the EdgeModel. Default: the version that is served when the campaign starts.'),
+      .describe('The model version to evaluate. Default: the version served when the campaign starts.'),
   })
   .describe('Parameters of type Evaluation.')
 

@@ -37,22 +37,22 @@ const TrainerMetric = z
       .min(1)
       .max(MAX_REPORTED_NAME_LENGTH)
       .describe(
-        'Name that the trainer reports, such as eval_acc. One with spaces or brackets needs reportAs.',
+        'The name under which the trainer reports the metric, such as eval_acc. If the name has spaces or brackets, also set reportAs.',
       ),
     reportAs: AnyMetricName.optional().describe(
-      "Name in the status, in until.metric and in published versions: one of Tributary's, such as accuracy, or your own. Several entries may share it, such as train_loss and eval_loss for loss. If a result has several metrics that share the name, the first one in this list counts. Default: name.",
+      'The name under which Tributary shows the metric in the status and in published versions. until.metric uses this name too. Choose a built-in name, such as accuracy, or your own. Several entries may have the same reportAs: for example, both train_loss and eval_loss can be shown as loss. If the trainer reports both at once, the earlier entry in this list counts. Default: the value of `name`.',
     ),
     scale: z
       .number()
       .gt(0)
       .max(1e12)
       .optional()
-      .describe('Factor for the reported value, such as 0.01 for a percentage. Default: 1.'),
+      .describe('Multiplies the reported value: 0.01 turns a percentage into a fraction. Default: 1.'),
     better: z
       .enum(['Higher', 'Lower'])
       .optional()
       .describe(
-        "Which values are better. Required for until.metric, unless the metric is one of Tributary's.",
+        'Whether higher or lower values are better. Required if until.metric names this metric, unless it is a built-in metric such as accuracy.',
       ),
   })
   .meta(
@@ -76,7 +76,7 @@ const ContainerTrainer = z
       /^[A-Za-z0-9][A-Za-z0-9._:/@-]*$/,
       512,
       'an image reference, such as registry.example/trainer:1.4',
-    ).describe("Container image. The chart's trainers.allowed must list it for this namespace."),
+    ).describe("Container image. The Helm chart's trainers.allowed must list it for this namespace."),
     imagePullPolicy: z
       .enum(['Always', 'IfNotPresent', 'Never'])
       .default('IfNotPresent')
@@ -88,13 +88,13 @@ const ContainerTrainer = z
       .meta({ 'x-kubernetes-list-type': 'atomic' })
       .optional()
       .describe(
-        "Program and arguments, run without a shell or variable expansion. The chart must allow them. Default: the image's entrypoint and arguments.",
+        "Program and arguments, run without a shell or variable expansion. The Helm chart's trainers.allowed must permit them. Default: the image's entrypoint and arguments.",
       ),
     config: z
       .record(z.string().max(128), z.string().max(4096))
       .meta({ maxProperties: 64 })
       .optional()
-      .describe('Settings that the trainer receives with each task. Values are strings: quote numbers.'),
+      .describe('Settings that the trainer receives with each task. Values are strings, so quote numbers.'),
     metrics: z
       .array(TrainerMetric)
       .max(MAX_DECLARED_METRICS)
@@ -107,23 +107,23 @@ const ContainerTrainer = z
       .meta({ 'x-kubernetes-list-type': 'atomic' })
       .default(DEFAULT_RUNNING_STATE)
       .describe(
-        `Names of tensors that are averaged exactly, without codec or server optimizer. The buffers that the model's file records are averaged in this way too. * is a wildcard. Default: ${DEFAULT_RUNNING_STATE.join(' and ')}.`,
+        `Names of tensors that hold running statistics, with * as a wildcard. The hub averages these tensors exactly: they are not compressed, and no server optimizer applies to them. It does the same for tensors that the model's file marks as buffers. Default: ${DEFAULT_RUNNING_STATE.join(' and ')}.`,
       ),
     startTimeoutSeconds: seconds(1, 86400)
       .default(DEFAULT_START_TIMEOUT_SECONDS)
       .describe(
-        "Seconds that a task may wait for the trainer to ask for it, for example while the trainer loads. After that, the node fails the round. The wait is capped at 80% of the round's deadline.",
+        "Seconds that the trainer may take to ask for its next task, for example because it is still loading. After that, its node fails the round. The node never waits for more than 80% of the round's deadline.",
       ),
     taskTimeoutSeconds: seconds(1, 2_000_000)
       .optional()
       .describe(
-        "Seconds that the trainer may work without sending progress or a result. Then its node fails the round, and its pod is replaced. Default: 1.5 times the round's deadline, or 10 times if late updates count.",
+        "Seconds that the trainer may work without sending progress or a result. After that, the node fails the round, and the training pod is replaced. Default: 1.5 times the round's deadline, or 10 times the deadline if late updates count.",
       ),
     resources: ResourceRequirements.prefault({
       requests: { cpu: '250m', memory: '256Mi' },
       limits: { memory: '2Gi' },
     }).describe(
-      "Resources of the trainer's container, such as a GPU. Setting it replaces the whole default, a request of 250m CPU and 256Mi and a limit of 2Gi, so keep a memory limit. template.resources applies to Tributary's container.",
+      "Resources of the trainer's container, such as a GPU. The default requests 250m CPU and 256Mi of memory, and limits memory to 2Gi. Your value replaces the whole default, so include a memory limit. For Tributary's own container, use template.resources.",
     ),
     supplementalGroups: z
       .array(z.int().min(1).max(2147483647))
@@ -131,7 +131,9 @@ const ContainerTrainer = z
       .max(16)
       .meta({ 'x-kubernetes-list-type': 'set' })
       .optional()
-      .describe('Further group IDs of the pod, such as 44 (video) on a Jetson. The chart must allow them.'),
+      .describe(
+        "Extra group IDs of the pod, such as 44 (video) on a Jetson. The Helm chart's trainers.allowed must permit them.",
+      ),
   })
   .describe('Parameters of type Container.')
 export type ContainerTrainer = z.output<typeof ContainerTrainer>
@@ -142,7 +144,7 @@ export const Trainer = z
       .enum(TRAINER_NAMES)
       .default('Builtin')
       .describe(
-        "Builtin: Tributary compiles and trains the ONNX model. Container: your program trains, beside Tributary's container in each training pod. Trees: Tributary grows gradient-boosted trees on a table, with the model's inputs and output.",
+        "Builtin: Tributary compiles and trains the ONNX model. Container: your own program trains, in a second container of each training pod. Trees: Tributary grows gradient-boosted trees on a table. The trees take only their inputs and output from the EdgeModel's file.",
       ),
     container: ContainerTrainer.optional(),
     trees: Trees.optional(),

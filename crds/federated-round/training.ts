@@ -39,7 +39,7 @@ const Schedule = z
   .meta(validations(...memberRules(SCHEDULES)))
   .prefault({})
   .describe(
-    'Per-round multiplier of optimizer.learningRate. Cosine and Linear end at the last of spec.rounds. A round keeps the rate that it started with.',
+    'Changes optimizer.learningRate from round to round. Cosine and Linear spread their decay over spec.rounds. The learning rate does not change within a round.',
   )
 
 export const Training = z
@@ -53,19 +53,19 @@ export const Training = z
       .max(1000)
       .default(1)
       .describe(
-        "Passes over a node's training samples per round. Under a Rows guarantee, one pass is 1 / samplingRate steps or, if minRows is set instead, minRows samples.",
+        "Number of passes over a node's training samples in each round. With a privacy guarantee of type Rows, one pass is 1 / samplingRate steps. If that guarantee sets minRows instead, one pass is minRows samples.",
       ),
     classWeights: z
       .enum(['Equal', 'Balanced', 'SquareRoot'])
       .optional()
       .describe(
-        "Sample weighting. Balanced gives every class the same total weight, so that rare classes are learned too. SquareRoot uses the square roots of those weights, which costs less accuracy. The EdgeModel's outputs must declare the classes; nodes report class counts before the first round. Default: Equal.",
+        "How samples are weighted by their class. Equal (the default): all samples weigh the same. Balanced: every class gets the same total weight, so that rare classes are learned too. SquareRoot: uses the square roots of the Balanced weights, and so loses less overall accuracy. The EdgeModel's outputs must declare the classes. Nodes report their class counts before the first round.",
       ),
     storeClassWeights: z
       .boolean()
       .optional()
       .describe(
-        "If true, each version's metadata has a weight per class that says how much classWeights have inflated its scores. tributary predict, the charts of a simulation and twins use these weights to show real probabilities. The hub measures the weights on the held-out samples, so nodes also send score histograms, as they do for auc. The predicted class and an agent's scores stay the same. The weights reveal the share of each class.",
+        "classWeights inflate the scores of rare classes. If this field is true, each version's metadata stores a weight per class that says by how much. `tributary predict`, a simulation's charts and twins use the stored weights to correct the scores to real probabilities. The predicted class does not change, and agents still return uncorrected scores. To measure the weights, the hub needs histograms of the nodes' held-out scores, as it does for the metric auc. The stored weights reveal each class's share of the data.",
       ),
     augmentation: Augmentation.optional(),
     gradientClipping: z
@@ -78,7 +78,7 @@ export const Training = z
       .max(512)
       .optional()
       .describe(
-        'Model output to train and evaluate; optional if there is only one. Parameters used only by other outputs are unchanged, and published versions keep all outputs. With loss.type Model, it names the prediction that the metrics are computed from.',
+        'The model output to train and evaluate. Optional if the model has only one. Training does not change the parameters that only other outputs use, and published versions keep all outputs. With loss.type Model, this field names the output that the metrics are computed from.',
       ),
     frozenParameters: z
       .array(z.string().min(1).max(256))
@@ -87,7 +87,7 @@ export const Training = z
       .meta({ 'x-kubernetes-list-type': 'set' })
       .optional()
       .describe(
-        'Parameters that are not trained: initializer names, framework names, or patterns with * as a wildcard, such as body.* for a layer.',
+        "Parameters that are not trained. Each entry is the name of an ONNX initializer, a parameter's name in your framework, or a pattern with * as a wildcard, such as body.* for a layer.",
       ),
     adapters: z
       .object(ADAPTER_FIELDS)
@@ -96,7 +96,7 @@ export const Training = z
       )
       .optional(),
     memoryLimit: Quantity.optional().describe(
-      'Memory limit for training, excluding the samples and the process itself, such as 64Mi. To meet it, the compiler may run one step per call, recompute activations or split the batch. A model that cannot fit is rejected.',
+      'Memory that training may use, such as 64Mi. The samples and the process itself need memory on top of this. To meet the limit, the hub may compile slower training graphs, for example ones that recompute activations or split the batch. A model that still does not fit is rejected.',
     ),
     batchSize: z
       .int()
@@ -104,7 +104,7 @@ export const Training = z
       .max(65536)
       .default(32)
       .describe(
-        'Samples per optimizer step. With privacy.guarantee.rows.samplingRate, each step divides its summed gradients by this number, so set it to samplingRate times the training samples (or groups) of an average node.',
+        "Samples per optimizer step. If privacy.guarantee.rows.samplingRate is set, that rate decides the size of a batch, and batchSize only divides the batch's summed gradients. In that case, set batchSize to samplingRate times an average node's number of training samples (or groups).",
       ),
     threads: z
       .int()
@@ -112,7 +112,7 @@ export const Training = z
       .max(64)
       .default(1)
       .describe(
-        'CPU threads per training pod; template.resources should request as many CPUs. If a step is long enough, threads split the batch. They parallelize individual operators instead, which gains less, if gradientClipping is set, if memory is short, or if a model for tables trains BatchNormalization. The same thread count gives bit-identical results on the same kind of processor; x64 and ARM64 round differently.',
+        'CPU threads per training pod. Request as many CPUs in template.resources. If a training step takes long enough, each thread processes a part of the batch. In three cases, the threads instead share the work of each ONNX operator, which is less effective: gradientClipping is set, memory is short, or a model for tables trains BatchNormalization. Results are bit-identical for the same thread count and processor type, but differ between x64 and ARM64.',
       ),
     device: Device.optional().describe(
       'Accelerator to train on. GPU: nodes without a working GPU fail. Auto: each node benchmarks both and uses the faster. Request a GPU with template.resources and template.runtimeClassName. Default: CPU.',
@@ -123,7 +123,7 @@ export const Training = z
       .max(2147483647)
       .default(0)
       .describe(
-        'Seed for all randomness in the campaign: participants, shuffling, dropout and the Random split.',
+        "Seed for the campaign's random choices: the selection of participants, shuffling, dropout and the Random split.",
       ),
   })
   .meta(
@@ -136,13 +136,13 @@ export const Training = z
     ),
   )
   .describe(
-    'Local training settings. Required to train with the built-in engine. A container trainer receives loss, optimizer, the scheduled learning rate, epochs, batchSize and seed. Task Evaluation may set loss, output, batchSize, threads and seed. Immutable.',
+    "Settings for training on the nodes. Required to train with the built-in engine. A container trainer receives only loss, optimizer, epochs, batchSize, seed and the round's learning rate. With task.type Evaluation, you may set only loss, output, batchSize, threads and seed. Immutable.",
   )
 
 export const hasClassWeights = (training: z.output<typeof Training> | undefined): boolean =>
   (training?.classWeights ?? 'Equal') !== 'Equal'
 
-/** The probabilities are real all the same, so this is no error. */
+/** Without classWeights, the scores need no correction. A needless storeClassWeights is thus only a warning. */
 export function trainingWarnings(training: z.output<typeof Training> | undefined): string[] {
   return training?.storeClassWeights && !hasClassWeights(training)
     ? ['spec.training.storeClassWeights: it has no effect without classWeights; remove it']
@@ -163,7 +163,7 @@ export const Evaluation = z
       .enum(['Tail', 'Random', 'Stratified', 'Groups'])
       .default('Tail')
       .describe(
-        'Tail: hold out the last rows (the newest, if there is a time column), as time series require. Random: hold out rows drawn with the seed. Stratified: like Random, with the same fraction of each class; needs one class label per sample, and no windows or reread. Groups: hold out whole groups of the data set, such as patients, drawn with the seed; needs groupBy, and no reread.',
+        "Which rows are held out. Tail: the last rows, or the newest if there is a time column. Time series need this split. Random: rows drawn with the seed. Stratified: like Random, but the same fraction of each class. It needs one class label per sample, and does not work with time windows or with data that is reread in each round. Groups: whole groups, such as patients, drawn with the seed. It needs the data set's groupBy, and does not work with data that is reread.",
       ),
     metrics: z
       .array(MetricName)
@@ -172,7 +172,7 @@ export const Evaluation = z
       .meta({ 'x-kubernetes-list-type': 'set' })
       .optional()
       .describe(
-        'Metrics to compute; docs/kinds/federatedround.md#metrics defines them. until.metric is always added. Default: all that suit the model, except auc and averagePrecision. With a container trainer, these metrics are computed from the statistics that the trainer sends. Nodes forward those statistics only if this field is set.',
+        "Metrics to compute, in addition to until.metric. docs/kinds/federatedround.md#metrics defines them. Default: all that suit the model, except auc and averagePrecision. A container trainer must send statistics, such as counts and sums, from which the hub computes these metrics. Nodes forward a trainer's statistics only if this field is set.",
       ),
     deadlineSeconds: seconds(1, 86400)
       .default(120)

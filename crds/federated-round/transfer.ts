@@ -38,12 +38,12 @@ const Upload = z
     ),
   )
   .prefault({})
-  .describe('From the nodes to the hub.')
+  .describe('How nodes send their updates to the hub.')
 
 export const Transfer = z
   .object({
     upload: Upload,
-    download: z.object(Download.shape).prefault({}).describe('From the hub to the nodes.'),
+    download: z.object(Download.shape).prefault({}).describe('How nodes get parameters from the hub.'),
     linkFraction: z
       .number()
       .gt(0)
@@ -51,7 +51,7 @@ export const Transfer = z
       .meta(validations(rule('self >= 0.001', 'must be from 0.001 to 1')))
       .optional()
       .describe(
-        "Share of a node's link, as its DeviceProfile declares it, that the campaign may use. All uploads together get this share of the upload rate, and each download gets this share of the download rate. The limit is never below 1 KiB/s. An edge controller has its node's limit or, if that node does not train, the lowest limit in its zone. Unlimited if unset.",
+        "Share of a node's bandwidth that the campaign may use. The node's DeviceProfile declares that bandwidth. All of a node's uploads together get this share of the upload rate. Each download gets this share of the download rate. The limit is never below 1 KiB/s. An edge controller has the same limit as its node. If that node does not train, the controller has the lowest limit in its zone. Unlimited if unset.",
       ),
   })
   .prefault({})

@@ -14,11 +14,11 @@ export const Trees = z
       .enum(['Masked', 'Plain'])
       .default('Masked')
       .describe(
-        "Masked: the hub sees only the sums of groups of nodes. Plain: the hub and edge controllers see each node's histograms, and can rebuild much of its binned rows from them. A campaign with zones, or with only two nodes, needs Plain.",
+        "How nodes send their histograms, which are the per-bin sums that trees are grown from. Masked: the hub sees only the total of each group of nodes. Plain: the hub and edge controllers see each node's histograms, and can rebuild many of the node's rows to the precision of the bins. A campaign with zones, or with only two nodes, needs Plain.",
       ),
     minMembers: BOUNDS.minMembers
       .default(MIN_MEMBERS)
-      .describe('Fewest nodes in a group that masks its histograms. Groups have at most 32.'),
+      .describe('Minimum number of nodes that mask their histograms together. A group has at most 32 nodes.'),
   })
   .meta(
     validations(
@@ -30,7 +30,7 @@ export const Trees = z
     ),
   )
   .describe(
-    'Parameters of type Trees. Each round adds one tree, or one per class if there are three or more.',
+    'Parameters of type Trees. Each round adds one tree. With three or more classes, it adds one tree per class.',
   )
 export type Trees = z.output<typeof Trees>
 

@@ -8,7 +8,7 @@ import { AnyMetricName, declaresMetric, IS_BUILTIN, USES_CONTAINER } from './tra
 export const Until = z
   .object({
     metric: AnyMetricName.describe(
-      `Evaluation metric: ${METRIC_NAMES.join(', ')}, or one that trainer.container.metrics declares. docs/kinds/federatedround.md#metrics defines them and says which apply to a loss.`,
+      `The metric to watch: ${METRIC_NAMES.join(', ')}, or one that trainer.container.metrics declares. docs/kinds/federatedround.md#metrics defines the metrics and says which models each one suits.`,
     ),
     atLeast: z
       .number()

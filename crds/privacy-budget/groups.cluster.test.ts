@@ -1,4 +1,5 @@
-// The API server keeps the protected unit of budgets and campaigns. e2e/compatibility/groups.oracle.test.ts adds a rollback.
+// The API server rejects changes to the unit that a budget or campaign protects.
+// e2e/compatibility/groups.oracle.test.ts tests the unit across a rollback.
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import { captureRejection, createKubectl } from '../testing/cluster.ts'
@@ -13,7 +14,7 @@ beforeAll(async () => {
 
 afterAll(() => server.stop())
 
-/** Returns the rejection, if any. */
+/** Applies a manifest, and returns the API server's error message if it is rejected. */
 const apply = (manifest: object) =>
   captureRejection(createKubectl(server)(['apply', '--filename=-'], manifest))
 

@@ -20,14 +20,14 @@ export const PrivacyBudgetSpec = z
     protects: z
       .enum(['Nodes', 'Rows', 'Groups'])
       .describe(
-        'The protected unit, which decides what guarantee a campaign needs. Nodes: all data of one node; needs a Nodes guarantee. Rows: one sample; needs a Nodes guarantee, or a Rows guarantee without rows.groupBy. Groups: all rows of one group at a node; needs a Rows guarantee with the same groupBy. Immutable.',
+        "What the budget protects. This decides which privacy.guarantee a campaign on the data set needs. Nodes: all data of one node. Campaigns need a guarantee of type Nodes. Rows: one sample. Campaigns need type Nodes, or type Rows without rows.groupBy. Groups: all rows of one group, such as a patient, on a node. Campaigns need type Rows, with rows.groupBy equal to the budget's groupBy. Immutable.",
       ),
     groupBy: GroupBy.describe(
-      "With Groups, the columns that identify a group, such as a patient's ID. Immutable.",
+      "The columns that identify a group, such as a patient's ID. Only for `protects: Groups`. Immutable.",
     ),
     epsilon: z.number().gt(0).max(1000).describe('Limit of the privacy loss of all campaigns together.'),
     delta: BOUNDS.delta.describe(
-      'Probability that the bound fails. The epsilon of the account is computed for this delta.',
+      "Probability that the privacy loss exceeds epsilon. The operator computes the campaigns' total epsilon for this delta.",
     ),
   })
   .meta(
@@ -63,7 +63,7 @@ const Mechanism = z
       .boolean()
       .optional()
       .describe(
-        'For type Rows: true if one row can affect both training and evaluation, as with a Tail split. Their privacy losses then add up.',
+        'For type Rows: true if one row can affect both training and evaluation, as with a Tail split. The privacy losses of training and evaluation then add up.',
       ),
   })
   .describe("The campaign's noise settings, which determine the privacy loss of each round.")
@@ -71,37 +71,45 @@ const Mechanism = z
 const Entry = z.object({
   campaign: z.string().max(253).describe('Name of the FederatedRound.'),
   uid: z.string().max(64).describe('UID that the FederatedRound had when it ran.'),
-  createdAt: z.iso.datetime().describe('When it was created.'),
-  model: z.string().max(253).optional().describe('Name of its EdgeModel.'),
+  createdAt: z.iso.datetime().describe('When the FederatedRound was created.'),
+  model: z.string().max(253).optional().describe("Name of the campaign's EdgeModel."),
   mechanism: Mechanism,
-  reserved: count('Rounds that count against the limit, including the spent ones.'),
-  spent: count('Rounds that were merged (Nodes) or assigned (Rows). A repeated round counts again.'),
+  reserved: count('Number of rounds reserved for the campaign, spent or not. All count against the limit.'),
+  spent: count(
+    'Number of rounds that the campaign has used. With type Nodes, a round is spent when the hub merges it, and again if the hub repeats the merge. With type Rows, it is spent when the hub assigns it to the nodes.',
+  ),
   lastRound: count('Number of the round that was charged last.'),
-  lastRun: z.string().max(64).optional().describe('For type Nodes: the hub run that may merge lastRound.'),
+  lastRun: z
+    .string()
+    .max(64)
+    .optional()
+    .describe(
+      "For type Nodes: ID of the hub's run that may merge lastRound. The ID changes when the hub restarts. A merge by another run is charged again.",
+    ),
   closed: z
     .enum(['Settled', 'Unconfirmed'])
     .optional()
     .describe(
-      'Set once the campaign is over. Settled: unused rounds were returned. Unconfirmed: the hub could not confirm how many rounds ran, so all reserved rounds count as spent.',
+      'Set once the campaign is over. Settled: the rounds that it reserved but did not use were returned to the budget. Unconfirmed: the hub could not confirm how many rounds ran, so all reserved rounds count as spent.',
     ),
   knownSpent: count(
-    "Rounds that were known to be spent when the entry became Unconfirmed. More may have run, so the account's epsilon does not use this number.",
+    'Number of rounds that were known to have run when the entry became Unconfirmed. More may have run, so the budget charges all reserved rounds instead of this number.',
   ).optional(),
 })
 export type Entry = z.output<typeof Entry>
 
 const Folded = z
   .object({
-    campaigns: count('Number of folded entries.'),
-    rounds: count('Total spent rounds of the folded entries.'),
-    createdUntil: z.iso.datetime().describe('The latest createdAt among the folded entries.'),
+    campaigns: count('Number of entries that were combined.'),
+    rounds: count('Total spent rounds of the combined entries.'),
+    createdUntil: z.iso.datetime().describe('The latest createdAt among the combined entries.'),
     curve: z
       .array(z.number().min(0))
       .min(ORDERS.length)
       .max(ORDERS.length)
-      .describe('Summed Rényi divergences of the folded entries, at orders 2 to 64 and 12 more up to 1024.'),
+      .describe('Privacy loss of the combined entries, as Rényi divergences of 75 orders from 2 to 1024.'),
   })
-  .describe('Old closed entries, combined without loss of precision. The last 64 closed entries stay apart.')
+  .describe('Old closed entries, combined into one exact total. The 64 newest closed ones stay in `entries`.')
 
 export const Account = z
   .object({
@@ -109,14 +117,14 @@ export const Account = z
       .int()
       .min(1)
       .describe(
-        "Version of the account's format: 3 if the budget protects Groups, 2 if an entry has exchangesRows, otherwise 1. The operator starts no round if the format is newer than it can read.",
+        "Version of the account's format: 3 if the budget protects Groups, 2 if an entry has exchangesRows, otherwise 1. An operator that is too old to read the format starts no round on the data set.",
       ),
     revision: z.int().min(1).describe('Revision of the account. It must increase with every change.'),
     budgetUid: z
       .string()
       .max(64)
       .optional()
-      .describe('UID of the PrivacyBudget when the operator last wrote this.'),
+      .describe('UID that the PrivacyBudget had when the operator last wrote the account.'),
     groupBy: GroupBy.describe('The columns that identify the groups that this account protects.'),
     entries: z.array(Entry).max(MAX_ENTRIES).describe('One entry for each campaign, oldest first.'),
     folded: Folded.optional(),
@@ -150,19 +158,19 @@ export const PrivacyBudgetStatus = z
   .object({
     observedGeneration: ObservedGeneration,
     conditions: Conditions.optional().describe(
-      'Ready is always present. Stalled appears while the budget is not Ready. AccountComplete and AccountConfirmed appear only while they are False.',
+      'The condition Ready is always present. Stalled appears while Ready is not True. AccountComplete and AccountConfirmed appear only while they are False.',
     ),
     epsilon: z
       .string()
       .max(32)
       .optional()
-      .describe('Privacy loss of all reserved and spent rounds, rounded up. This counts against the limit.'),
+      .describe('Privacy loss of all reserved and spent rounds, rounded up. It counts against spec.epsilon.'),
     spentEpsilon: z
       .string()
       .max(32)
       .optional()
       .describe('Privacy loss of the spent rounds alone, rounded up.'),
-    campaigns: count('Campaigns in the account, including folded ones.').optional(),
+    campaigns: count('Number of campaigns in account.entries and account.folded.').optional(),
   })
   .describe('Derived from the account.')
 export type PrivacyBudgetStatus = z.output<typeof PrivacyBudgetStatus>

@@ -1,17 +1,17 @@
-// If the hub cannot confirm how many rounds of an ended campaign ran, a budget charges all reserved rounds. Describes
-// such entries of the account, and builds the patch with which the owner can correct them. Pure.
+// If the hub cannot confirm how many rounds of an ended campaign ran, a budget charges all reserved rounds. This file
+// describes these Unconfirmed entries, and builds the patch with which the data's owner can lower the charge. Pure.
 import { andMore } from '#util/text/shorten.ts'
 import { accountEpsilon, formatEpsilon } from './account.ts'
 import type { Account, Entry, PrivacyBudgetSpec } from './privacy-budget.ts'
 
 type Entries = Pick<Account, 'entries' | 'folded'>
 
-/** A patch must raise account.revision. This margin keeps a printed patch valid while campaigns raise it too. */
+/** A patch must raise account.revision. Campaigns may raise it before the user applies the patch, so leave room. */
 const REVISION_MARGIN = 1000
 
 /**
- * Returns how many rounds are known to have run. Releases up to 0.5.0 stored no `knownSpent`, so their entries use
- * `lastRound`, which is too low only if a round was repeated.
+ * Returns how many rounds are known to have run. Releases up to 0.5.0 stored no `knownSpent`. For their entries,
+ * `lastRound` stands in. It undercounts only if a round was repeated.
  */
 export const countKnown = ({ closed, spent, knownSpent, lastRound }: Entry): number =>
   closed === 'Unconfirmed' ? Math.min(spent, knownSpent ?? lastRound) : spent
@@ -19,7 +19,7 @@ export const countKnown = ({ closed, spent, knownSpent, lastRound }: Entry): num
 export const listUnconfirmed = (account: Entries | undefined): Entry[] =>
   account?.entries.filter((entry) => countKnown(entry) < entry.spent) ?? []
 
-/** Describes the oldest entry with unconfirmed rounds, because the owner corrects one campaign at a time. */
+/** Details only the oldest entry with unconfirmed rounds, because the owner corrects one campaign at a time. */
 export function describeUnconfirmed(spec: PrivacyBudgetSpec, account: Entries): string | undefined {
   const [entry, ...others] = listUnconfirmed(account)
   if (!entry) return undefined
@@ -35,14 +35,14 @@ export function describeUnconfirmed(spec: PrivacyBudgetSpec, account: Entries): 
   return `the ended campaign ${entry.campaign} is charged all ${entry.spent} reserved rounds, because the hub could not confirm how many ran; with only the ${known} known to have run, the account would be at epsilon ${corrected} instead of ${charged}${more}`
 }
 
-/** Returns a JSON patch that charges only the known rounds. It fails if the entry has moved or changed since. */
+/** Returns a JSON patch that charges only the known rounds. The patch fails if the entry moves or changes first. */
 export function buildCorrection(account: Account): string | undefined {
   const [entry] = listUnconfirmed(account)
   if (!entry) return undefined
   const at = `/account/entries/${account.entries.indexOf(entry)}`
   const known = countKnown(entry)
   return JSON.stringify([
-    // Null matches a field that is absent.
+    // In a `test` operation, null matches a field that is absent.
     ...(['uid', 'closed', 'knownSpent', 'lastRound'] as const).map((field) => ({
       op: 'test',
       path: `${at}/${field}`,

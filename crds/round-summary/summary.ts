@@ -9,8 +9,8 @@ import { EvaluatorScores } from '../federated-round/evaluators.ts'
 
 export const Late = z
   .object({
-    counted: count('Updates in this round that were trained from the parameters of an earlier round.'),
-    dropped: count('Nodes that submitted an update, or were still training, after it could no longer count.'),
+    counted: count('Number of updates that were trained for an earlier round but count in this one.'),
+    dropped: count('Number of nodes whose update came too late to count, or was still being trained then.'),
   })
   .optional()
   .describe('Late updates. Omitted if there are none.')
@@ -19,22 +19,22 @@ export const Spread = z
   .array(
     z.object({
       metric: z.string().max(63).describe('Name of the metric.'),
-      worst: z.number().describe('Value of the worst node.'),
-      median: z.number().describe('Value of the median node.'),
-      best: z.number().describe('Value of the best node.'),
+      worst: z.number().describe('The metric on the worst node.'),
+      median: z.number().describe('The metric on the median node.'),
+      best: z.number().describe('The metric on the best node.'),
     }),
   )
   .max(32)
 
 export const RoundSummary = z.object({
   round: z.int().min(1).describe('Round number, from 1.'),
-  attempts: z.int().min(2).optional().describe('Attempts that the round took. Omitted for one.'),
-  updates: count('Merged updates, or results if the task does not train.'),
+  attempts: z.int().min(2).optional().describe('Attempts that the round took, if more than one.'),
+  updates: count("Number of merged updates. An Evaluation or Statistics task counts the nodes' results."),
   wanted: count(
-    'Expected updates: one per selected node. With overProvision, this is perRound. With FedBuff, it is the buffer size.',
+    'Number of updates that the round expected, normally one per selected node. With overProvision, it expected perRound updates. With FedBuff, it expected bufferSize updates.',
   ),
-  samples: count('Training samples behind the merged model; 0 if privacy withholds them.'),
-  evaluations: count('Nodes whose evaluation is in the metrics.'),
+  samples: count('Number of samples that the merged updates were trained on; 0 if spec.privacy hides it.'),
+  evaluations: count('Number of nodes whose evaluations the metrics include.'),
   late: Late,
   metrics: Metrics.describe('Metrics of the merged model over the held-out samples.'),
   metricError: MetricError,
@@ -46,37 +46,37 @@ export const RoundSummary = z.object({
     .optional()
     .describe("Mean of the nodes' loss while training, weighted by samples."),
   trainingMetrics: Metrics.optional().describe(
-    'Means of the other declared metrics that container trainers sent with their updates, weighted by samples.',
+    'The metrics other than loss that container trainers sent with their updates. Each is a mean over the nodes, weighted by samples.',
   ),
   receivedMetrics: Metrics.optional().describe(
-    "Means of the metrics that container trainers measured before they trained, such as an NVFlare script's score. They describe the model that this round started from, or an older one for a late update.",
+    'The metrics that container trainers measured before they trained, as NVFlare scripts do. Each is a mean over the nodes. They describe the model that the nodes received, which is older for a late update.',
   ),
   cutOff: z
     .int()
     .min(1)
     .optional()
     .describe(
-      'Nodes that were asked, but still working when the round had enough updates. Omitted if there are none.',
+      'Number of nodes that were still training when the round closed because it had enough updates. Omitted if there are none.',
     ),
-  spread: Spread.optional().describe('How metricName and best.metricName vary between the nodes.'),
+  spread: Spread.optional().describe('How the main metric and best.metricName vary between the nodes.'),
   startedAt: z.iso.datetime().optional().describe("Start of the round's first attempt."),
   completedAt: z.iso.datetime().describe('Time the round completed.'),
-  bytesUp: count('Size of the merged updates as the hub received them. A zone sum counts once.').optional(),
+  bytesUp: count("Bytes of the merged updates, as sent to the hub. A zone's sum is one update.").optional(),
   bytesDown: count(
     "Bytes that the hub sent to the campaign's pods since the previous round. Unset if the hub restarted meanwhile.",
   ).optional(),
-  totalBytesUp: count('Sum of bytesUp over all rounds so far, including thinned ones.').optional(),
-  totalBytesDown: count('Sum of bytesDown over all rounds so far, including thinned ones.').optional(),
+  totalBytesUp: count('Sum of bytesUp up to this round, including rounds not listed here.').optional(),
+  totalBytesDown: count('Sum of bytesDown up to this round, including rounds not listed here.').optional(),
   totalSeconds: z
     .number()
     .min(0)
     .optional()
-    .describe('Duration of all rounds so far, including thinned ones, without the time between rounds.'),
+    .describe('Total duration of this round and all earlier ones, without the pauses between rounds.'),
   partialTotals: z
     .boolean()
     .optional()
     .describe(
-      'True if the totals are lower bounds, because the hub restarted or did not log earlier rounds.',
+      'True if totalBytesUp, totalBytesDown and totalSeconds may be too low, because the hub restarted or did not log some earlier rounds.',
     ),
   baseline: Baseline.optional(),
 })

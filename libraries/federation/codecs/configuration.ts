@@ -10,7 +10,7 @@ const rank = z
   .max(32)
   .default(16)
   .describe(
-    'Maximum rank of the low-rank approximation that is encoded separately for each matrix. 0 disables it.',
+    "Before it quantizes a matrix, the codec splits off a low-rank approximation and encodes that separately. This is the approximation's maximum rank. 0 disables the step.",
   )
 const fraction = withRule(z.number().gt(0).lt(1).default(0.01), {
   cel: 'self >= 0.00001 && self <= 0.5',
@@ -64,7 +64,7 @@ export const Download = z.strictObject({
     .enum(['Full', 'Delta', 'Int8', 'Int4'])
     .default('Full')
     .describe(
-      "Full: nodes download all parameters. Delta: nodes that have the previous round's parameters download a lossless delta, one half to two thirds of the full size. Int8 and Int4: the hub quantizes each round's change, with a relative error of about 0.015 and 0.1, and compensates for the error in the next round; nodes that have the parameters of a recent round download one small delta per round since then. The last round is quantized against the previous version, so agents also download a small delta, and the reported metrics are those of the quantized model. All types except Full add a little processing time per round on the hub.",
+      "How nodes download the parameters. Full: they download all parameters in each round. Delta: a node that has the previous round's parameters downloads a lossless difference, which is one half to two thirds of the full size. Int8 and Int4: the hub quantizes each round's change, with a relative error of about 0.015 (Int8) or 0.1 (Int4), and corrects that error in the next round. A node that has the parameters of a recent round downloads only the changes since then. After the last round, the hub quantizes the whole change since the model's previous version, so that agents also have a small download. The reported metrics describe this quantized model. All types except Full cost the hub a little time in each round.",
     ),
 })
 

@@ -25,7 +25,7 @@ export const CLIPPINGS = {
   },
   Fixed: {
     meaning: 'the same norm in every round',
-    parameters: { maximumNorm: norm.describe('L2 norm, over the trained values, to scale updates down to.') },
+    parameters: { maximumNorm: norm.describe('Maximum L2 norm of an update, over all trained values.') },
   },
 }
 

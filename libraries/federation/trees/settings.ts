@@ -12,16 +12,16 @@ export const TREE_FIELDS = {
     .min(1)
     .max(MAX_DEPTH)
     .default(4)
-    .describe('Levels of a tree. Each further level doubles the size of the histograms.'),
-  learningRate: z.number().gt(0).max(1).default(0.2).describe('Share of each new tree that is added.'),
-  bins: z.int().min(2).max(256).default(64).describe('Maximum number of ranges for a column of numbers.'),
+    .describe('Maximum depth of a tree. Each level doubles the size of the histograms that nodes send.'),
+  learningRate: z.number().gt(0).max(1).default(0.2).describe("Factor that scales each new tree's output."),
+  bins: z.int().min(2).max(256).default(64).describe('Maximum number of bins per numeric column.'),
   minLeafRows: z
     .int()
     .min(2)
     .max(1e9)
     .default(20)
     .describe(
-      'Fewest rows, over all nodes of a round, that a leaf or a threshold is computed from. A row whose weight is below a quarter of the mean counts as a fraction of a row.',
+      'Minimum number of rows in a leaf or a bin, counted over all nodes of a round. With sample weights, a row whose weight is below a quarter of the mean weight counts as less than one row.',
     ),
   l2: withRule(z.number().gt(0).max(1e9), {
     cel: 'self >= 0.001',
