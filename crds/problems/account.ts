@@ -31,17 +31,17 @@ export const ACCOUNT = {
   RoundsUncounted: {
     conditions: { AccountComplete: 'Warning' },
     advice: warning(
-      'The account lacks rounds that published versions state, so it understates the privacy loss of data set {dataset}.',
-      'Restore the budget from a backup, or lower spec.epsilon by what the version states (docs/kinds/privacybudget.md#back-up-and-restore).',
+      'A published version was trained for more rounds than the budget has counted, so the budget understates the privacy loss of data set {dataset}.',
+      'Restore the budget from a backup, or lower spec.epsilon by the epsilon of that version (docs/kinds/privacybudget.md#back-up-and-restore).',
       LIST_BUDGETS,
     ),
-    note: 'The budget was created after those campaigns were deleted, or does not admit their guarantee.',
+    note: "Either the version's campaigns were deleted before the budget was created, or they had a guarantee that the budget does not accept.",
   },
   RoundsUnconfirmed: {
     conditions: { AccountConfirmed: 'Warning' },
     advice: warning(
-      'A campaign lost its progress or vanished, so nothing proves how many of its rounds ran. The budget charges all that it had reserved.',
-      "The data's owner may lower the charge to the known rounds that the message names. If more rounds ran, as they can have after the last backup, the account then understates the privacy loss, and later campaigns can exceed the limit unnoticed. To keep the charge or to enter another number, see docs/kinds/privacybudget.md#correct-an-unconfirmed-charge.",
+      'A campaign lost its progress or vanished, so nothing proves how many of its rounds ran. The budget charges all rounds that the campaign had reserved.',
+      "The message names how many rounds are known to have run. The data's owner may lower the charge to that number. However, more rounds may have run, for example after the last backup. The account would then understate the privacy loss, and later campaigns could exceed the limit unnoticed. To keep the charge or to enter another number, see docs/kinds/privacybudget.md#correct-an-unconfirmed-charge.",
       LIST_BUDGETS,
     ),
     note: '`tributary status` and `why` print the command that lowers the charge.',
@@ -51,7 +51,7 @@ export const ACCOUNT = {
     message: (version: number | undefined) =>
       `account.formatVersion is ${version}, which this release cannot read: upgrade the operator`,
     advice: critical(
-      'A newer release wrote the account, so no round starts on data set {dataset}.',
+      "The operator cannot read the budget's account, because a newer release wrote it. No round starts on data set {dataset}.",
       'Upgrade the operator.',
       OPERATOR_LOG,
     ),

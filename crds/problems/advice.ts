@@ -10,7 +10,7 @@ export interface Advice {
   readonly cause: string
   readonly next: string
   readonly command?: string | undefined
-  /** For the ATTENTION column. */
+  /** The problem's short text in the ATTENTION column. */
   readonly brief?: Brief | undefined
   /** The cause is in the hub, not in the object that reports it. */
   readonly isOfHub?: boolean

@@ -1,4 +1,4 @@
-// The few words that the ATTENTION column says about a problem.
+// Defines a brief, which is the short text that the ATTENTION column shows for a problem.
 import { countOf } from '#util/text/count.ts'
 import { truncateMiddle } from '#util/text/shorten.ts'
 import type { EdgeModelStatus } from '../edge-model/edge-model.ts'
@@ -9,15 +9,15 @@ export interface BriefFacts
   extends ProblemDetails, ParticipantDetails, Pick<EdgeModelStatus, 'rollout' | 'unlistedAgents'> {
   /** The type of the condition. */
   type?: string | undefined
-  /** Whether the status's list of nodes may be truncated, so that a count of them is only a lower bound. */
+  /** Whether the status's list of nodes may be truncated. If so, more nodes may have the problem than are listed. */
   isCutOff?: boolean
   model?: string | undefined
   dataset?: string | undefined
 }
 
 /**
- * A problem's text in the ATTENTION column. An empty string hides the problem. The default is the reason as words, or
- * nothing if the severity is Info. The text for a node's problem contains the placeholder {node}.
+ * A problem's text in the ATTENTION column. An empty string hides the problem. Without a brief, the column shows
+ * `toWords(reason)`, or nothing if the severity is Info. The text for a node's problem contains the placeholder {node}.
  */
 export type Brief = string | ((facts: BriefFacts) => string)
 

@@ -5,7 +5,7 @@ import type { Row } from './row.ts'
 
 const SHOW_VOLUME = 'kubectl get persistentvolumeclaim -n {system} data-tributary-hub-0'
 const MAKE_ROOM =
-  "Enlarge the hub's volume (chart README, Upgrade), or free space: set spec.revisionHistoryLimit on EdgeModels and delete old FederatedRounds."
+  "Enlarge the hub's volume (see Upgrade in the chart's README). Or free space: set spec.revisionHistoryLimit on EdgeModels and delete old FederatedRounds."
 
 export const describeOutage = (state: 'unreachable' | 'down'): string =>
   `The hub is ${state}. Campaigns and rollouts wait and their statuses are stale.`
@@ -22,7 +22,7 @@ export const HUB_ADVICE = {
   ),
   KeysChanged: ofHub(
     critical(
-      'The keys have changed: the hub and the operator have different certificates. Campaigns and rollouts wait, and agents that restart with a new signing key serve nothing.',
+      'The keys have changed: the hub and the operator have different certificates. Campaigns and rollouts wait. If the signing key is new too, an agent that restarts serves nothing.',
       'Restore the Secrets (docs/guides/backup.md). Or keep the new keys: restart the operator, the hub and the agents, and delete the training pods (docs/guides/operations.md).',
       'kubectl get secrets,pods -n {system}',
     ),
@@ -37,8 +37,8 @@ export const HUB_ADVICE = {
   VolumeAlmostFull: ofHub(warning("The hub's disk is almost full.", MAKE_ROOM, SHOW_VOLUME)),
   HubDataLost: ofHub(
     critical(
-      'The hub has lost data: its volume was emptied, or restored from an older backup. Running agents keep serving, and upload their versions.',
-      'Recreate the campaigns that failed; a PrivacyBudget still charges all their rounds, unless its owner corrects that. If a model does not recover, restore the volume or set spec.recovery.skipVersions (docs/guides/backup.md).',
+      'The hub has lost data: its volume was emptied, or restored from an older backup. Running agents keep serving, and upload their versions to the hub.',
+      "Recreate the campaigns that failed. A PrivacyBudget charges all rounds that they had reserved, unless the data's owner lowers the charge. If a model does not recover, restore the volume, or list the lost versions in spec.recovery.skipVersions (docs/guides/backup.md).",
       HUB_LOG,
     ),
   ),
@@ -60,8 +60,8 @@ export const hubRejected = (
   message: (cause: string) =>
     `the hub rejects this object: ${cause}. Undo the last edit, or after a rollback apply the original manifest again`,
   advice: critical(
-    'The hub works, but rejects this object, which therefore waits. Nodes keep serving.',
-    "Correct what the message names. An immutable field that a rollback dropped can be set again, and a rejected one can be removed. If the spec is right, read the hub's log.",
+    'The hub is running, but rejects this object, so the object makes no progress. Nodes keep serving.',
+    "Correct what the message names. If a rollback of Tributary dropped an immutable field, you can set it again. If the hub rejects that value, you can remove the field again. If the spec is right, read the hub's log.",
     HUB_LOG,
   ),
 })

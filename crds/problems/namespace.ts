@@ -5,8 +5,8 @@ export const NAMESPACE_TERMINATING = {
   message: (namespace: string): string =>
     `namespace ${namespace} is being deleted; the operator creates no pods there, and force-deletes its pods on unreachable nodes`,
   advice: warning(
-    "The namespace is being deleted. Tributary's pods on unreachable nodes are force-deleted. A kubelet stops them when it reconnects, but KubeEdge keeps them until you remove them from the node.",
-    "Wait. If the namespace stays, its conditions say what is left. An EdgeModel's deletion needs the hub.",
+    "The namespace is being deleted. Tributary's pods on unreachable nodes are force-deleted. A kubelet stops these pods when it reconnects. On a KubeEdge node, you must remove them yourself.",
+    'Wait. If the namespace does not disappear, its conditions say what is left in it. An EdgeModel can be deleted only while the hub is running.',
     'kubectl describe namespace {namespace}',
   ),
 }

@@ -44,7 +44,7 @@ export const PREFLIGHT_ADVICE = {
   },
   ImageUnusable: {
     next: "Copy the release's archive to the node and import it, or correct the chart's image.edgeAgent or spec.template.imagePullSecrets.",
-    // The kubelet collects unused images unless they are pinned. K3s pins those in its own directory.
+    // The kubelet deletes unused images unless they are pinned. K3s pins the images that it imports from its directory.
     onNode: ({ isK3s, architecture, image }) =>
       isK3s
         ? `sudo tar -xmC /var/lib/rancher/k3s -f k3s-edge-*-${architecture}.tar`

@@ -29,7 +29,7 @@ export const PROFILE = {
     conditions: { Misconfigured: 'Warning' },
     brief: 'part of the spec cannot work as written',
     advice: warning(
-      'A sensor, actuator or report cannot work as written.',
+      "The settings of a sensor, an actuator or a data set's report cannot work as written.",
       'Correct the fields that the message names.',
       EDIT_OWN_PROFILE,
     ),
@@ -38,8 +38,8 @@ export const PROFILE = {
   UnprotectedReleases: {
     conditions: { OutsideGuarantee: 'Warning' },
     advice: info(
-      'Collectors release exact values about a data set that has a privacy guarantee or budget.',
-      'Decide whether their readers may see them, or remove what the message names: see docs/concepts/threat-model.md.',
+      'A data set has a privacy guarantee or budget, but collectors send out exact values about it, such as twins or counts of readings.',
+      'The message names these values. If their recipients must not see them, remove the settings that send them (docs/concepts/threat-model.md).',
       DESCRIBE_PROFILE,
     ),
   },
@@ -50,7 +50,7 @@ export const PROFILE = {
     brief: 'an EdgeModel that it names is not found',
     advice: critical(
       'The profile names an EdgeModel that does not exist in this namespace.',
-      'Create it, or correct spec.actuators, spec.microcontrollers or the report in spec.datasets.',
+      'Create the EdgeModel, or correct its name in spec.actuators, spec.microcontrollers or the report field in spec.datasets.',
       'kubectl get em -n {namespace}',
     ),
   },
@@ -65,13 +65,13 @@ export const PROFILE = {
       ),
       byCondition: {
         Reporting: warning(
-          'Twins get no predictions, because their model does not fit the sensor or a twin.',
+          "Twins get no predictions, because the model does not fit the sensor, or because a twin cannot hold the model's output.",
           "Follow the message, and compare spec.sensors with the EdgeModel's spec.inputs and spec.outputs. To change spec.inputs or spec.outputs, create another EdgeModel.",
           EDIT_OWN_PROFILE,
         ),
       },
     },
-    note: 'The model may lack `inputs`, a named class or an anomaly threshold, or return a mask or too many values.',
+    note: 'The model may lack `inputs`, an anomaly threshold, or a class that the actuator names. It may also return a segmentation mask or too many values.',
   },
   CollectorsFailing: {
     conditions: { Collecting: 'Warning', ModelsOffered: 'Warning', Reporting: 'Warning' },
@@ -80,14 +80,14 @@ export const PROFILE = {
       'Read their events.',
       `kubectl describe pods ${COLLECTORS}`,
     ),
-    note: 'The reason also applies if the sensor configuration is too large.',
+    note: 'This reason also appears if the sensor configuration is too large.',
   },
   SiteCollectorsFailing: {
     conditions: { Collecting: 'Warning' },
     brief: "a site's collector is missing or has a problem",
     advice: warning(
-      "A site's sensor or actuator has a problem, or no selected site has a profile with sensors. The details stay at the site.",
-      'Ask its owner to run tributary site status (docs/guides/plants.md).',
+      'Either a sensor or actuator at a site has a problem, or none of the selected sites has a profile with sensors. Only the site knows the details.',
+      "Ask the site's owner to run tributary site status (docs/guides/plants.md).",
     ),
   },
   CollectorsStarting: {
@@ -95,7 +95,7 @@ export const PROFILE = {
     message: (progress: string, daemonSet: string) => `${progress}; see DaemonSet ${daemonSet}`,
     advice: info(
       'Some collectors have not connected to the hub yet.',
-      "If this lasts, check their pods, and that their nodes reach the chart's hub.address.",
+      "If this lasts, check their pods. Also check that their nodes can reach the chart's hub.address.",
       `kubectl get pods ${COLLECTORS} -o wide`,
     ),
   },
@@ -113,7 +113,7 @@ export const PROFILE = {
     brief: 'its Secret is missing',
     advice: critical(
       "A connection's Secret is missing or empty.",
-      'Create the Secret in the secretRef of the sensor or actuator that the message names. The collector resumes in a minute or two.',
+      'The message names a sensor or actuator. Create the Secret that its secretRef refers to. The collector resumes in a minute or two.',
       'kubectl get secrets -n {namespace}',
     ),
   },
@@ -128,8 +128,8 @@ export const PROFILE = {
   ReadingsDropped: {
     conditions: { Collecting: 'Warning' },
     advice: warning(
-      'A sensor drops many of its readings, or stores uncertain ones.',
-      'Look up the reasons of status.skipped and status.guessed in docs/kinds/deviceprofile.md#dropped-readings.',
+      "The collector drops many of a sensor's readings, or has to guess how to read them.",
+      'Read the reasons in status.skipped and status.guessed, and look them up in docs/kinds/deviceprofile.md#dropped-readings.',
       DESCRIBE_PROFILE,
     ),
     note: 'The threshold is 10 % of the recent readings or values.',
@@ -145,14 +145,14 @@ export const PROFILE = {
   CameraFrozen: {
     conditions: { Collecting: 'Warning' },
     advice: critical(
-      'A camera repeats one image, so its frames drive no actuator.',
+      'A camera keeps sending the same image, so the collector does not use its frames to drive actuators.',
       'Restart the camera. If the scene is really still, raise frames.frozenAfterSeconds in spec.sensors.',
     ),
   },
   PayloadMismatch: {
     conditions: { Collecting: 'Warning' },
     advice: critical(
-      "An actuator's OPC UA node does not accept its payload, or is not writable.",
+      "The OPC UA node that an actuator writes to is not writable, or does not accept the actuator's payload.",
       'Correct the payloads or the node ID in spec.actuators.',
       EDIT_OWN_PROFILE,
     ),
@@ -196,8 +196,8 @@ export const PROFILE = {
   AgentUnreachable: {
     conditions: { Collecting: 'Warning', ModelsOffered: 'Warning', Reporting: 'Warning' },
     advice: critical(
-      "A collector cannot use the model of its node's agent.",
-      "Check that EdgeModel {model} is served on the node, and the chart's agent.hostNetwork, agent.tokens and agent.tls.",
+      'A collector cannot use the model through the agent on its node.',
+      "Check that EdgeModel {model} is served on the node. Also check the chart's agent.hostNetwork, agent.tokens and agent.tls.",
       WHY_MODEL,
     ),
     note: 'The agent is down, lacks the model, rejects the token, or has an untrusted certificate.',
@@ -253,7 +253,7 @@ export const PROFILE = {
       'Change coapPort, httpPort or address in spec.microcontrollers.',
       EDIT_OWN_PROFILE,
     ),
-    note: 'The port is taken, or the node lacks the address.',
+    note: "The port is in use, or the configured address is not one of the node's addresses.",
   },
   TwinsDropped: {
     conditions: { Reporting: 'Warning' },
@@ -262,13 +262,13 @@ export const PROFILE = {
       'Follow the message; status.twins.dropped has the counts.',
       DESCRIBE_PROFILE,
     ),
-    note: 'The condition covers updates of the last 10 minutes that were invalid or over a limit.',
+    note: 'This reason appears if an update in the last 10 minutes was invalid or exceeded a limit.',
   },
   NodesSilent: {
     conditions: { Reporting: 'Warning' },
     message: (progress: string) => `${progress}; their twins are stale or missing`,
     advice: warning(
-      'Some nodes send no twins, so applications see their devices as stale, or not at all.',
+      'Some nodes send no twins. Applications see the devices of these nodes as stale, or do not see them at all.',
       'Check power and network of the nodes that the message names. If a node is gone for good, delete it.',
       `kubectl get pods ${COLLECTORS} -o wide`,
     ),
@@ -277,8 +277,8 @@ export const PROFILE = {
     conditions: { Reporting: 'Warning' },
     message: (datasets: string) => `no device of ${datasets} has a prediction`,
     advice: warning(
-      'A data set with report has no predictions, because no device has sent a complete sample.',
-      "Check that the devices send readings, without gaps longer than the model's window allows.",
+      'A data set should report predictions as twins, but has none, because no device has sent enough readings for one sample.',
+      "Check that the devices send readings, and that the gaps between readings are no longer than the model's input window allows.",
       COLLECTOR_LOGS,
     ),
   },

@@ -1,5 +1,5 @@
-// One row holds all that is known about a reason of a condition. The operator's messages, events and warnings, the
-// ATTENTION column, the advice of `tributary why` and the tables of docs/reference/api.md derive from the rows.
+// A row describes one reason that a condition can have. The rows are the source of the operator's messages, events and
+// warnings, the ATTENTION column, the advice of `tributary why` and the tables of docs/reference/api.md.
 import type { Advice } from './advice.ts'
 import type { Brief } from './brief.ts'
 
@@ -18,7 +18,7 @@ export interface Row {
   readonly phase?: string
   /** The severity, the meaning and the next step. A healthy state has none. */
   readonly advice?: Advice
-  /** The text for the ATTENTION column. Set it if the default, the reason's name as words, is not helpful enough. */
+  /** The text for the ATTENTION column. By default, a reason such as DiskFull appears as "disk full". */
   readonly brief?: Brief
   /** What the reference adds to the advice, in Markdown. */
   readonly note?: string

@@ -23,7 +23,7 @@ export const SITE = {
     message: () => 'a Node has the same name: join again with another --name',
     advice: warning(
       'A Node has the same name, so the site is not admitted.',
-      'Let it join under another name.',
+      'Have the site join under another name.',
     ),
   },
   HubRejected: hubRejected({ Ready: 'Warning' }),

@@ -1,5 +1,5 @@
-// Computes the ATTENTION column: an object's most urgent problem, from the same tables as its conditions and `why`. The
-// text depends only on the object, except that a rollout gate without data is reported after FIRST_COUNTS_MS. Pure.
+// Computes the ATTENTION column, which shows an object's most urgent problem. It uses the same tables as the conditions
+// and `why`. The current time matters only for a rollout gate without data, which is reported after FIRST_COUNTS_MS. Pure.
 import { countOf } from '#util/text/count.ts'
 import { findCondition } from '../../common/find-condition.ts'
 import type { DeviceProfileStatus } from '../../device-profile/device-profile.ts'
@@ -19,7 +19,7 @@ const OFFLINE_REASONS = listNodeReasons('Offline')
 /** After a rollout step begins, nodes that get requests normally report data for its gates within this time. */
 const FIRST_COUNTS_MS = 40_000
 
-/** Replaces a problem's text with that of the most urgent node problem behind it. The severity stays the same. */
+/** Gives `matter` the text of the most urgent node problem in `causes`, but keeps its severity. */
 function nameCause(matter: Matter, causes: readonly Matter[]): Matter {
   return { ...matter, text: findMostUrgent(causes)?.text ?? matter.text }
 }
@@ -52,16 +52,17 @@ export function summarizeCampaign(
   const matters = problems.flatMap((problem) => {
     const own = toMatters('FederatedRound', [problem], facts)
     if (!isCausedByNodes(problem)) return own
-    // The status also lists offline nodes outside the round, so an absence is a cause only if the condition names it.
+    // The status also lists offline nodes that are not in the round. So a node problem that is not a failure, such as
+    // being offline, counts as a cause only if the condition names a node with that problem.
     const blamed = participants.find(({ node }) => node === problem.details?.node)
     const causes = nodes.filter((each) => isFailure(each) || each.reason === blamed?.reason)
     return own.map((matter) => nameCause(matter, causes))
   })
-  // A completed campaign keeps the nodes' last state, in which only a failure still matters.
+  // A completed campaign still lists its nodes' last problems. Of those, only failures are worth showing.
   return formatAttention([...matters, ...(phase === 'Completed' ? nodes.filter(isFailure) : nodes)])
 }
 
-/** Reports the disconnected nodes that the campaign waits for. The hub also lists starting pods, so skip those. */
+/** Reports the disconnected nodes that the campaign waits for. Skips nodes whose pod is only starting. */
 function listAwaited(
   status: FederatedRoundStatus,
   issues: FederatedRoundStatus['participants'] = [],
@@ -82,7 +83,7 @@ export function summarizeModel(
   nowMs: number,
 ): string | undefined {
   const all = [...listProblems(status.conditions, 'EdgeModel', ''), ...listModelNotes(spec, status)]
-  // Once the ConfigMap has a new file, hide the rejection of the old one.
+  // Once the source ConfigMap holds a new model file, hide that the hub rejected the previous file.
   const isCorrected = all.some(({ reason }) => reason === 'ConfigMapChanged')
   const problems = all.filter(
     ({ reason }) => !isCorrected || !['ModelRefused', 'SourceRejected'].includes(reason),
@@ -136,7 +137,7 @@ export function summarizeProfile(status: DeviceProfileStatus): string | undefine
   return formatAttention([{ reason: 'ActuatorInFailSafe', severity: 'Critical', text }])
 }
 
-/** Adds to a problem's text where it occurs: the sensor or actuator, and the nodes that report it. */
+/** Adds the problem's location to its text: the sensor or actuator, and the nodes that report the problem. */
 function locate(matter: Matter, problemNodes: NonNullable<DeviceProfileStatus['problemNodes']>): Matter {
   const isOfPods = matter.reason === 'CollectorsFailing'
   const reports = problemNodes.filter(({ reason, source }) =>

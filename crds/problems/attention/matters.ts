@@ -1,4 +1,4 @@
-// Ranks the problems of an object and words them for the ATTENTION column.
+// Ranks the problems of an object and writes their text for the ATTENTION column.
 import { truncate } from '#util/text/shorten.ts'
 import { findRow, type Severity } from '../advice.ts'
 import { type Brief, type BriefFacts, nameNodes, toWords } from '../brief.ts'
@@ -15,7 +15,10 @@ export interface Matter {
   isOfNodes?: boolean
 }
 
-/** Most urgent first. A failing node outranks other warnings, which may be old. Offline nodes are common, so last. */
+/**
+ * Most urgent first. A node's failure outranks the object's own warnings, because those may be old. Offline nodes
+ * ('Info of nodes') come last, because they are common.
+ */
 const ORDER = ['Critical', 'Warning of nodes', 'Warning', 'Info', 'Info of nodes']
 
 /**
@@ -29,7 +32,7 @@ function rank({ reason, severity, isOfNodes }: Matter): number {
   return ORDER.indexOf(isOfNodes ? `${severity} of nodes` : severity)
 }
 
-/** Of equally urgent matters, the first wins. */
+/** If several matters are equally urgent, returns the first of them. */
 export const findMostUrgent = (matters: readonly Matter[]): Matter | undefined =>
   matters.toSorted((a, b) => rank(a) - rank(b))[0]
 

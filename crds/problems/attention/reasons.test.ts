@@ -1,4 +1,4 @@
-// Every reason that needs the user, with its text in the ATTENTION column. All other reasons leave the column empty.
+// Lists the ATTENTION text of every reason that the user must act on. All other reasons leave the column empty.
 import { describe, expect, it } from 'vitest'
 import { AGENT_ADVICE, PARTICIPANT_ADVICE } from '../nodes/reasons.ts'
 import { REASONS } from '../problems.ts'

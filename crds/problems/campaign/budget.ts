@@ -7,8 +7,8 @@ export const BUDGET = {
   PrivacyBudgetExceeded: {
     conditions: { BudgetAvailable: 'Warning' },
     advice: critical(
-      'The rounds do not fit into the PrivacyBudget of data set {dataset}.',
-      "Lower spec.rounds to what fits, wait for other campaigns to return rounds, or ask the data's owner to raise the limit.",
+      "The campaign's rounds would exceed the PrivacyBudget of data set {dataset}.",
+      "Lower spec.rounds, or ask the data's owner to raise the limit. Or wait for other campaigns to end, which frees the rounds that they reserved but did not use.",
       LIST_BUDGETS,
     ),
   },
@@ -16,11 +16,11 @@ export const BUDGET = {
     conditions: { BudgetAvailable: 'Warning', Failed: 'Warning' },
     brief: 'a PrivacyBudget requires a guarantee',
     advice: critical(
-      'A PrivacyBudget protects the data, and the campaign has no guarantee that it admits.',
-      'Recreate the campaign with the spec.privacy.guarantee.type that the message names, or with other data for its evaluators: see docs/kinds/privacybudget.md#which-campaigns-are-admitted.',
+      'A PrivacyBudget protects the data, and the campaign lacks the privacy guarantee that this budget requires.',
+      "Recreate the campaign with the spec.privacy.guarantee.type that the message names. If the budget protects the evaluators' data set, give them another data set instead (docs/kinds/privacybudget.md#which-campaigns-are-admitted).",
       LIST_BUDGETS,
     ),
-    note: 'A task cannot have a guarantee.',
+    note: '`Statistics` and `Evaluation` tasks cannot have a guarantee, so they cannot use this data.',
   },
   BudgetUnreadable: {
     conditions: { BudgetAvailable: 'Warning' },

@@ -15,7 +15,7 @@ export const TOO_FEW_UPDATES = ['RetryingRound', 'QuorumNotReached']
 /** With these reasons, the rest of the status is not updated. */
 export const IDLE_REASONS = ['Suspended', 'AwaitingPods', 'PodsGivenUp', 'NamespaceTerminating']
 
-/** Whether a retry of the round is collecting updates. The conditions do not tell a retry from a first attempt. */
+/** Whether a second or later attempt at the round is collecting updates. No condition shows that it is a retry. */
 export function isRepeatingRound({
   attempt = 1,
   round,

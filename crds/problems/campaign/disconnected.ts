@@ -1,4 +1,5 @@
-// What the status and `why` say while a round waits for disconnected nodes. The reason stays RoundRunning.
+// The texts of the status and of `why` while a round waits for disconnected nodes. Such a wait has no reason of its
+// own: the condition Progressing keeps the reason RoundRunning.
 import { andMore } from '#util/text/shorten.ts'
 import { type Advice, info } from '../advice.ts'
 import { DESCRIBE_CAMPAIGN, EDIT_CAMPAIGN } from '../commands.ts'
@@ -42,12 +43,12 @@ function formatNodes({ nodes, count }: DisconnectedDetails): string {
   return `disconnected node${count === 1 ? '' : 's'} ${nodes.join(', ')}${andMore(count - nodes.length)}`
 }
 
-/** Gives the end of the wait as a timestamp, so that the status does not change while the wait lasts. */
+/** The message states when the wait ends, not the time left, so that the status does not change during the wait. */
 export function describeDisconnected(details: DisconnectedDetails, spec: Settings): string {
   return `waiting until ${details.until} for ${formatNodes(details)}; ${chooseRemedy(details, spec).note}`
 }
 
-/** @param timeLeft such as "9 min" */
+/** @param timeLeft how much longer the round may wait, such as "9 min" */
 export function adviseOnDisconnected(details: DisconnectedDetails, spec: Settings, timeLeft: string): Advice {
   const { next, command } = chooseRemedy(details, spec)
   return info(`The round waits up to ${timeLeft} more for ${formatNodes(details)}.`, next, command)

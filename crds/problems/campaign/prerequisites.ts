@@ -43,8 +43,8 @@ export const PREREQUISITES = {
         : `the EdgeModel's outputs.later reads labels from data set ${labels} of the same DeviceProfile: ${profiles.join(', ')} must have both ${dataset} and ${labels}`,
     brief: ({ dataset }) => `no profile has data set ${dataset}`,
     advice: critical(
-      'No DeviceProfile of the campaign declares data set {dataset}, or the data set of its labels.',
-      "Add it to the profile's spec.datasets, or recreate the campaign with the right spec.dataset.",
+      "The campaign's DeviceProfiles lack data set {dataset}, or they lack the separate data set from which the model reads its labels.",
+      "Add the missing data set to the profile's spec.datasets, or recreate the campaign with the right spec.dataset.",
       EDIT_PROFILE,
     ),
   },
@@ -59,7 +59,7 @@ export const PREREQUISITES = {
   PrivacyConflict: {
     conditions: { ParticipantsAvailable: 'Warning', Failed: 'Warning' },
     advice: critical(
-      'The privacy settings cannot hold with this model, data set or epsilon.',
+      'The campaign cannot give the privacy that its spec asks for, because of its model, its data set or its epsilon.',
       'Make the change that the message names (docs/guides/privacy.md).',
     ),
   },
@@ -67,7 +67,7 @@ export const PREREQUISITES = {
     conditions: { ParticipantsAvailable: 'Warning' },
     advice: critical(
       'The container trainer is not allowed to run, or to read the data set.',
-      "Add its image to the chart's trainers.allowed, and set allowTrainers on the profile's data set.",
+      "Add the trainer's image to the chart's trainers.allowed, and set allowTrainers to true in the profile's data set.",
       EDIT_PROFILE,
     ),
   },
@@ -77,7 +77,7 @@ export const PREREQUISITES = {
       `transfer.linkFraction needs link.bandwidth of DeviceProfile ${profiles.join(', ')}`,
     brief: 'a profile lacks link.bandwidth',
     advice: critical(
-      'spec.transfer.linkFraction needs a bandwidth that a DeviceProfile does not state.',
+      'The campaign sets spec.transfer.linkFraction, but a DeviceProfile does not state the bandwidth of its nodes.',
       'Set spec.link.bandwidth in the profiles that the message names.',
       EDIT_PROFILE,
     ),
@@ -114,7 +114,7 @@ export const PREREQUISITES = {
     brief: 'the model cannot be compiled for training',
     advice: critical(
       'The hub cannot compile the model for training with these settings.',
-      'Change the field of spec.training or the memory limit that the message names. To change spec.training, create another FederatedRound.',
+      'The message names what to change: a memory limit, or a field of spec.training. To change spec.training, create another FederatedRound.',
     ),
   },
   VersionNotFound: {
@@ -142,8 +142,8 @@ export const PREREQUISITES = {
     conditions: { ParticipantsAvailable: 'Warning' },
     brief: "the nodes' links are too slow for the deadline",
     advice: critical(
-      'Too few nodes have a link that can make the deadline.',
-      'Raise spec.completion.deadlineSeconds, or recreate the campaign with the codec that the message names in spec.transfer.',
+      "Too few nodes have a network link that is fast enough for the round's deadline.",
+      'Raise spec.completion.deadlineSeconds. Or recreate the campaign, and set spec.transfer to use the codec that the message names.',
       DESCRIBE_CAMPAIGN,
     ),
   },
@@ -151,8 +151,8 @@ export const PREREQUISITES = {
     conditions: { ParticipantsAvailable: 'None', Progressing: 'Normal' },
     message: (time: string, counts: string) => `${counts}; the next round starts at ${time}`,
     advice: info(
-      'The campaign is waiting for the data allowance of its nodes.',
-      "Wait until status.nextStart, or raise the DeviceProfile's spec.link.bytesPerDay. If nextStart keeps moving, another campaign uses the allowance first: suspend it.",
+      "The campaign is waiting, because another round would exceed its nodes' daily allowance of network traffic.",
+      "Wait until status.nextStart, or raise the DeviceProfile's spec.link.bytesPerDay. If status.nextStart keeps moving, another campaign is using up the allowance. Suspend that campaign.",
     ),
   },
   AwaitingApproval: {
@@ -163,7 +163,7 @@ export const PREREQUISITES = {
       'The campaign is waiting for sites to accept it.',
       'Ask their owners to run tributary site pending.',
     ),
-    note: 'This does not count toward `startDeadlineSeconds`.',
+    note: 'This wait does not count toward `startDeadlineSeconds`.',
   },
   SiteRefused: {
     conditions: { ParticipantsAvailable: 'Warning' },
@@ -175,8 +175,8 @@ export const PREREQUISITES = {
   DataAllowanceTooSmall: {
     conditions: { ParticipantsAvailable: 'Warning' },
     advice: critical(
-      'One round needs more data than the nodes may use in a day.',
-      "Raise the DeviceProfile's spec.link.bytesPerDay, or recreate the campaign with a smaller codec in spec.transfer.",
+      'One round needs more network traffic than the nodes may use in a day.',
+      "Raise the DeviceProfile's spec.link.bytesPerDay, or recreate the campaign with a codec in spec.transfer that compresses more.",
       DESCRIBE_CAMPAIGN,
     ),
   },
@@ -184,7 +184,7 @@ export const PREREQUISITES = {
     conditions: { ParticipantsAvailable: 'Warning' },
     brief: 'too many nodes had their updates rejected',
     advice: critical(
-      'Too few nodes are left, because the updates of the others kept being rejected.',
+      'Too few nodes are left, because the campaign has excluded nodes whose updates were rejected too often.',
       'Fix the cause that status.rejections names. Then raise spec.participants.maxRefusals, or list the nodes in spec.participants.readmit.',
       DESCRIBE_CAMPAIGN,
     ),
@@ -203,7 +203,7 @@ export const PREREQUISITES = {
     message: (time: string, counts: string) =>
       `outside spec.participants.windows; the next round starts at ${time}; ${counts}`,
     advice: info(
-      'The campaign is waiting for its next window.',
+      'The campaign is waiting for the next time window in which it may train.',
       'Wait until status.nextStart, or change spec.participants.windows.',
     ),
   },
@@ -211,7 +211,7 @@ export const PREREQUISITES = {
     brief: 'one of its windows can never open',
     conditions: { ParticipantsAvailable: 'Warning' },
     advice: critical(
-      'A window of the campaign can never open.',
+      "One of the campaign's time windows can never open.",
       'Correct the entry of spec.participants.windows that the message names.',
     ),
     note: 'Its time zone is unknown, or its schedule never fires.',
@@ -223,7 +223,7 @@ export const PREREQUISITES = {
     brief: ({ cause }) => `timed out while waiting${cause ? ` (${toWords(cause)})` : ''}`,
     advice: critical(
       'The campaign waited too long for its model or its nodes.',
-      'Provide what the message names, or raise spec.startDeadlineSeconds.',
+      'The message names what the campaign waited for. Provide that, or raise spec.startDeadlineSeconds.',
     ),
   },
   ModelReady: {

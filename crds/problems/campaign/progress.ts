@@ -77,18 +77,18 @@ export const PROGRESS = {
       `round ${short.round} received ${short.received} of ${required} required updates after ${countOf(short.attempt, 'attempt')}${causes}`,
     brief: describeShortRound,
     advice: critical(
-      'No attempt at a round received enough updates.',
+      'A round failed, because none of its attempts received enough updates.',
       'Raise spec.completion.deadlineSeconds, or lower spec.completion.minUpdates.',
       DESCRIBE_CAMPAIGN,
     ),
-    note: 'The reason also applies if the strategy cannot merge the number of updates.',
+    note: 'This reason also appears if the quorum was reached, but the strategy cannot work with that number of updates.',
   },
   BaseReplaced: {
     conditions: { Failed: 'Warning' },
     brief: 'an import replaced its base version',
     advice: critical(
-      'An imported version replaced the one that the campaign started from, so its result was not published.',
-      'Check that the imported version is the one to continue from.',
+      "The campaign's result was not published, because an imported version has replaced the version that the campaign started from.",
+      'Check that you want further training to start from the imported version.',
       LIST_VERSIONS,
     ),
   },
@@ -105,7 +105,7 @@ export const PROGRESS = {
     conditions: { Failed: 'Warning' },
     advice: critical(
       "The sum of the nodes' histograms does not fit into 32-bit integers.",
-      'Create another FederatedRound with fewer nodes per round, or with fewer rows on the nodes. If they have far fewer than 16 million, one of them sends wrong values.',
+      'Create another FederatedRound with fewer nodes per round, or with fewer rows on the nodes. A round can sum about 16 million rows. If the nodes have far fewer rows in total, one node is sending wrong values.',
       DESCRIBE_CAMPAIGN,
     ),
   },
@@ -159,8 +159,8 @@ export const PROGRESS = {
     message: (time: string, pods: string) =>
       `deleting; waiting until ${time} for these pods to terminate: ${pods}`,
     advice: info(
-      'The campaign is deleted, and waits for its pods to stop.',
-      'Wait for their nodes to return, or for spec.maxOfflineSeconds.',
+      'The campaign is being deleted, and waits for its pods to stop.',
+      "Wait until the pods' nodes are back online, or until spec.maxOfflineSeconds has passed.",
       LIST_PODS,
     ),
   },
@@ -171,7 +171,7 @@ export const PROGRESS = {
     message: (seconds: number, pods: string) =>
       `deletion timed out after ${seconds} s (maxOfflineSeconds); these pods may still be running: ${pods}`,
     advice: warning(
-      'The deleted campaign stopped waiting for pods on unreachable nodes. They may still run.',
+      'The deleted campaign stopped waiting for pods on unreachable nodes. These pods may still be running.',
       'Check these nodes when they return.',
       LIST_PODS,
     ),
@@ -191,7 +191,7 @@ export const PROGRESS = {
     brief: 'the API server rejects its pods',
     advice: critical(
       "The API server rejects the campaign's pods.",
-      "Change the namespace's quota, Pod Security level or annotation tributary.dev/host-paths, or spec.template.resources. The operator retries.",
+      "Check the namespace's quota, its Pod Security level and its annotation tributary.dev/host-paths. If the pods exceed the quota, you can also lower spec.template.resources. The operator retries.",
       PREFLIGHT,
     ),
   },
@@ -220,7 +220,7 @@ export const PROGRESS = {
   Restored: {
     conditions: { Complete: 'Normal' },
     advice: info(
-      'The campaign completed before a restore, and was not run again.',
+      'The campaign was restored from a backup. It had already completed, so it was not run again.',
       'To train again, delete the FederatedRound and apply it again.',
     ),
     note: 'The operator recognizes the campaign by its namespace, name and spec.',

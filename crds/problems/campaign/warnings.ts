@@ -24,8 +24,8 @@ export const WARNINGS = {
     brief: "too few nodes for the guarantee's noise",
     conditions: { NoiseTolerable: 'Warning' },
     advice: warning(
-      'A round has too few updates for the noise of the guarantee, so the model will hardly learn.',
-      'Add nodes or raise spec.participants.perRound, or recreate the campaign with fewer trained parameters, fewer maxRounds or type Rows.',
+      'A round has too few updates to outweigh the noise that the privacy guarantee adds, so the model will hardly learn.',
+      'Add nodes, or raise spec.participants.perRound. Or recreate the campaign with fewer trained parameters, a lower spec.privacy.guarantee.maxRounds or a Rows guarantee.',
       DESCRIBE_CAMPAIGN,
     ),
   },
@@ -33,7 +33,7 @@ export const WARNINGS = {
     conditions: { UpdatesHidden: 'Warning' },
     brief: 'changing groups weaken the masks',
     advice: warning(
-      "The masked groups change between rounds, so the hub can estimate each node's update from their sums.",
+      "The groups of secure aggregation change between rounds. By comparing the groups' sums, the hub can estimate each node's update.",
       'Remove spec.participants.perRound, or recreate the campaign with a Rows guarantee (docs/guides/privacy.md#hide-updates-from-the-hub).',
       DESCRIBE_CAMPAIGN,
     ),
@@ -44,8 +44,8 @@ export const WARNINGS = {
       `round ${round} summed the masked histograms of other nodes than the round before, so the hub can estimate those of a node that joined or left from the difference`,
     brief: 'changing members weaken the masks',
     advice: warning(
-      'Masks hide the histograms of a node only while its group keeps the same members.',
-      'To keep the members, set spec.completion.minUpdates to the number of nodes, and remove spec.participants.perRound. Sums that were sent cannot be taken back.',
+      'A round summed the masked histograms of different nodes than the round before. From the difference, the hub can estimate the histograms of a node that joined or left.',
+      'To keep the same nodes in every round, set spec.completion.minUpdates to the number of nodes, and remove spec.participants.perRound. This does not protect the sums that the hub already has.',
       DESCRIBE_CAMPAIGN,
     ),
   },
@@ -53,7 +53,7 @@ export const WARNINGS = {
     conditions: { GuaranteeApplies: 'Warning' },
     brief: 'a setting weakens the guarantee',
     advice: warning(
-      'A setting lets one row decide about others, so the campaign can reveal more than its epsilon states.',
+      'With one of the settings, a single row can change which other rows are used. The campaign can therefore reveal more than its epsilon states.',
       'Remove the setting that the message names, and recreate the campaign (docs/guides/privacy.md).',
       DESCRIBE_CAMPAIGN,
     ),
@@ -62,17 +62,17 @@ export const WARNINGS = {
     conditions: { Evaluated: 'Warning', Failed: 'Warning' },
     brief: 'the model is NaN or infinite',
     advice: critical(
-      'Nodes evaluate the merged model as NaN or infinite, so these rounds are not published.',
+      'Nodes got NaN or infinite results when they evaluated the merged model. Rounds with such results are not published.',
       "Lower the learning rates and check the nodes' data. For a container trainer, list BatchNormalization's statistics in spec.trainer.container.runningState. To change spec.trainer, create another FederatedRound.",
       DESCRIBE_CAMPAIGN,
     ),
-    note: 'The campaign fails if no round was finite.',
+    note: 'The campaign fails if no round had finite results.',
   },
   NoEvaluations: {
     conditions: { Evaluated: 'Warning' },
     advice: warning(
-      'No node evaluated the last round, so it has no metrics.',
-      'Check spec.evaluation, and that the nodes have enough rows to hold some out. To change spec.evaluation, create another FederatedRound.',
+      'The last round has no metrics, because no node evaluated its model.',
+      'Check spec.evaluation. Also check that the nodes have enough rows to hold some out for evaluation. To change spec.evaluation, create another FederatedRound.',
     ),
   },
   MetricMissing: {
@@ -81,7 +81,7 @@ export const WARNINGS = {
       'The last round lacks a metric that the spec asks for.',
       'Correct spec.evaluation.metrics or spec.until.metric (docs/kinds/federatedround.md#metrics). To change spec.evaluation, create another FederatedRound.',
     ),
-    note: 'The metric does not apply to the model or the data, or no node sent statistics or a value for it.',
+    note: 'Either the metric does not apply to this model or data, or no node sent the numbers that it is computed from.',
   },
   NoAnomalyThreshold: {
     conditions: { Evaluated: 'Warning' },
@@ -105,7 +105,7 @@ export const WARNINGS = {
       `the metrics describe the personalized models, but agents serve the global model${hasLocalParameters ? ', whose local parameters are untrained' : ''}: create the campaign with personalization.serve Personalized`,
     advice: info(
       'The metrics describe personalized models, but nodes serve the global one.',
-      'To serve them, train with spec.personalization.serve: Personalized. To change spec.personalization, create another FederatedRound.',
+      'To serve the personalized models, create another FederatedRound with spec.personalization.serve set to Personalized.',
     ),
   },
   GlobalModelEvaluated: {
@@ -114,7 +114,7 @@ export const WARNINGS = {
       `the metrics describe the global model of version ${version}, but nodes such as ${node} serve a personalized one: see the metrics of the campaign that trained it`,
     advice: info(
       'The metrics describe the global model, but nodes serve personalized ones.',
-      'For the served models, use the metrics of the campaign that trained the version.',
+      'To judge the personalized models, read the metrics of the campaign that trained this version.',
       LIST_VERSIONS,
     ),
   },
@@ -122,15 +122,15 @@ export const WARNINGS = {
     conditions: { SplitRepresentative: 'Warning' },
     brief: 'groups are both trained on and held out',
     advice: warning(
-      'Rows of one group are both trained on and held out, so the metrics may be too good for new groups.',
-      'Train with spec.evaluation.split: Groups. To change spec.evaluation, create another FederatedRound.',
+      'Some rows of a group, such as one patient, are trained on while others are held out. The model may therefore do worse on new groups than the metrics suggest.',
+      'Create another FederatedRound with spec.evaluation.split set to Groups.',
     ),
   },
   OriginalSplitKept: {
     conditions: { SplitRepresentative: 'Warning' },
     brief: "the retraining's split is unsuitable",
     advice: warning(
-      'A retraining does not train on the newest rows, or may be scored on rows that earlier versions trained on.',
+      'This retraining could not split the data as usual. Either it does not train on the newest rows, or it may be evaluated on rows that earlier versions trained on.',
       'The message names the cause and the remedy (docs/kinds/edgemodel.md).',
     ),
   },
@@ -138,19 +138,19 @@ export const WARNINGS = {
     conditions: { SplitRepresentative: 'Warning' },
     brief: 'the data is sorted by label',
     advice: warning(
-      'The data is sorted by label, so nodes evaluate other classes than they train on.',
-      'Train with spec.evaluation.split: Stratified. To change spec.evaluation, create another FederatedRound.',
+      'The data is sorted by label, so the held-out rows have different classes than the training rows.',
+      'Create another FederatedRound with spec.evaluation.split set to Stratified.',
     ),
   },
   NodesNeverCounted: {
     brief: ({ node = 'a node' }) => `${node} was asked, but never counted`,
     conditions: { NodesCounted: 'Warning' },
     advice: warning(
-      'Some nodes were asked and never counted, so the metrics may be too good for the whole fleet.',
-      'Check that the nodes that the message names are online and do not fail. For slow nodes, see docs/guides/links.md.',
+      'Some nodes were asked to take part, but never contributed to a round. The model may do worse on the whole fleet than the metrics suggest.',
+      'The message names the nodes. Check that they are online and do not fail. For slow nodes, see docs/guides/links.md.',
       DESCRIBE_CAMPAIGN,
     ),
-    note: 'A node is named after three such rounds (more with FedBuff), or if it missed every round of a shorter campaign.',
+    note: 'The warning appears once a node has missed three rounds (more with FedBuff), or every round of a shorter campaign.',
   },
   HeldOutChanged: {
     conditions: { RoundsComparable: 'Warning' },
@@ -158,25 +158,25 @@ export const WARNINGS = {
       `${cause}, so the rounds are not comparable: ${effects.join(', and ')}`,
     brief: 'held-out rows changed between rounds',
     advice: warning(
-      'The rounds were evaluated on different samples, so none is the best.',
-      'Remove spec.until.patience and spec.publish: BestRound, or train on files that do not change.',
+      'The rounds were evaluated on different samples, so their metrics cannot be compared.',
+      'Train on files that do not change. Or remove spec.until.patience, and do not set spec.publish to BestRound.',
     ),
-    note: '`BestRound` publishes the last round, and `until.patience` is ignored.',
+    note: '`publish: BestRound` then publishes the last round, and `until.patience` is ignored.',
   },
   EvaluatorsMissing: {
     conditions: { EvaluatorsScored: 'Warning' },
     advice: warning(
-      "The last round lacks an evaluator's score, or the metric that the evaluators should decide by.",
+      "The evaluators' scores of the last round are incomplete. Either an evaluator sent no score, or the scores lack a required metric.",
       'Check the nodes that the message names. If they are slow, recreate the campaign with a higher spec.evaluation.deadlineSeconds.',
       DESCRIBE_CAMPAIGN,
     ),
-    note: 'The round counts, but the evaluators can neither choose nor approve it.',
+    note: 'The round still counts, but `evaluators.chooseRound` and `evaluators.mustImprove` cannot use its scores.',
   },
   NotImproved: {
     conditions: { Improved: 'Warning' },
     brief: 'not published: no better than its base',
     advice: warning(
-      "The result does not beat the base version on the evaluators' data, so it was not published.",
+      "The trained model was not published. On the evaluators' data, it is no better than the version that the campaign started from.",
       "Check the participants' newest data and the training settings. To publish such a result, create the campaign without spec.evaluators.mustImprove.",
       DESCRIBE_CAMPAIGN,
     ),
@@ -185,7 +185,7 @@ export const WARNINGS = {
     conditions: { Improved: 'Warning' },
     brief: 'not published: evaluators sent no scores',
     advice: warning(
-      'The evaluators did not score both the result and the base version, so the result was not published.',
+      'The trained model was not published, because it could not be compared with the version that the campaign started from. The evaluators did not score both models.',
       'Repair the evaluators that the message names, and create the campaign again.',
       DESCRIBE_CAMPAIGN,
     ),
@@ -193,31 +193,31 @@ export const WARNINGS = {
   LocalStateLost: {
     conditions: { LocalStateIntact: 'Warning' },
     advice: warning(
-      "A node's campaign directory was deleted or damaged, so it trained without its local state.",
+      'A node trained without the state that it keeps between rounds, because its campaign directory was deleted or damaged.',
       'Check the disk and the cleanup jobs of the node that the message names (docs/guides/operations.md#campaign-directory).',
     ),
-    note: 'A container trainer, a strategy, a codec or personalization keeps such state.',
+    note: 'Container trainers, personalization, and some strategies and codecs keep such state.',
   },
   SamePartition: {
     conditions: { TrainerCompatible: 'Warning' },
     brief: 'all nodes read the same partition',
     advice: warning(
-      'The Flower app read its partition, which is the same on every node.',
+      'The Flower app read partition-id or num-partitions, which are the same on every node. All nodes probably train on the same demo data.',
       'Load the data from node_config["data-path"], or use --node-config (docs/guides/flower-nvflare.md).',
     ),
   },
   MissedFirstRound: {
     conditions: { TrainerCompatible: 'Warning' },
     advice: warning(
-      'The NVFlare script started after round 0, so it skipped any setup of that round.',
-      'If it sets up a protection there, do that in its first training instead, and train again.',
+      'The NVFlare script started after round 0, so it skipped any setup that it does only in round 0.',
+      'If that setup adds a protection such as differential privacy, make the script run it the first time that it trains, whatever the round. Then train again.',
     ),
   },
   KeyNotSent: {
     conditions: { TrainerCompatible: 'Warning' },
     brief: 'the trainer asked for a missing config key',
     advice: warning(
-      'The Flower app or NVFlare script asked for a key that was not sent, so it may have used a default.',
+      'The Flower app or NVFlare script asked for a config key that the campaign did not send, so it may have used a default.',
       'Set the key in trainer.container.config, or change the app (docs/guides/flower-nvflare.md).',
     ),
   },
@@ -225,15 +225,15 @@ export const WARNINGS = {
     conditions: { TrainerCompatible: 'Warning' },
     brief: 'untested Flower or NVFlare release',
     advice: warning(
-      "The trainer's Flower or NVFlare is newer than the releases that its adapter is tested with.",
+      "The trainer uses a newer release of Flower or NVFlare than Tributary's adapter was tested with.",
       "Check the results and pass --allow-untested-version, or install the release that the trainer's log names.",
     ),
   },
   PartialModel: {
     conditions: { TrainerCompatible: 'Warning' },
     advice: warning(
-      'The Flower app returns only its first arrays, so the published model has the initial values of the others.',
-      "Use the published model only together with a node's own arrays, or let the app return all of them.",
+      "The Flower app returns only some of the model's parameter arrays. In the published model, the other arrays keep their initial values.",
+      'Make the app return all arrays. Or use the published model only together with the arrays that a node has kept locally.',
     ),
   },
   StatisticsOmitted: {
@@ -242,7 +242,7 @@ export const WARNINGS = {
       'The statistics leave out part of the data.',
       'Use fewer or wider bins in spec.task.statistics. To change spec.task, create another FederatedRound.',
     ),
-    note: 'Nodes suppressed more than 5 % of the values, bins are too narrow for float32, or zones did not fit.',
+    note: 'For example, nodes suppressed more than 5 % of the values to hide small counts, the bins are too narrow for float32, or the results of some zones did not fit into the status.',
   },
   PodMemoryLow: {
     conditions: { FitsMemory: 'Warning' },
@@ -277,7 +277,7 @@ export const WARNINGS = {
       `${fields.join(', ')} changed after the campaign had ended, which affects only later retrainings`,
     advice: info(
       'The campaign was edited after it had ended. It does not run again, but EdgeModel {model} copies it for each retraining.',
-      'No action is needed: the next copy has the edit.',
+      'No action is needed: the next retraining uses the edit.',
     ),
   },
   PodsOutdated: {
@@ -286,7 +286,7 @@ export const WARNINGS = {
     message: (pods: readonly string[]) =>
       `an edit of the pods' settings, such as spec.template, has not reached ${formatList(pods, 3)}`,
     advice: warning(
-      'An edit applies only to new pods, and some pods are older.',
+      'Some pods still have the old settings, because an edit of the campaign applies only to pods that are created after it.',
       'Delete the pods that the message names. To let the open round finish first, suspend the campaign until its pods are gone.',
       LIST_PODS,
     ),
@@ -294,7 +294,7 @@ export const WARNINGS = {
   CompilerWarning: {
     conditions: { CompiledCleanly: 'Warning' },
     advice: warning(
-      'The model trains, but perhaps not as intended.',
+      'The hub compiled the model with warnings. The model trains, but perhaps not as intended.',
       'Check the parameters or operators that the message names.',
       'tributary model inspect MODEL_FILE',
     ),

@@ -4,7 +4,8 @@ import { EDIT_MODEL, HUB_LOG, VERSIONS } from '../commands.ts'
 import { HUB_ADVICE, hubRejected } from '../hub.ts'
 import type { Rows } from '../row.ts'
 
-const CHECK_SOURCE = 'Check spec.source.storageUri, its credentials, and that the hub can reach it.'
+const CHECK_SOURCE =
+  'Check spec.source.storageUri and its credentials. Also check that the hub can reach that address.'
 
 export const ADMISSION = {
   Admitting: {
@@ -40,7 +41,7 @@ export const ADMISSION = {
     brief: 'earlier versions exist; adopt or discard them',
     advice: critical(
       'The hub or the nodes have versions of an earlier EdgeModel with this name. Running agents keep serving them.',
-      'Set spec.recovery.adopt to the UID in the message to keep them, or spec.recovery.discard to delete them.',
+      'To keep these versions, set spec.recovery.adopt to the UID in the message. To delete them, set spec.recovery.discard to that UID.',
       EDIT_MODEL,
     ),
   },
@@ -86,15 +87,15 @@ export const ADMISSION = {
     conditions: { SourceImported: 'Normal' },
     brief: 'spec.source is an old version; not imported',
     advice: info(
-      'An earlier version already has the file of spec.source, so no version was made.',
-      'To return to that version, set spec.rollout.version or spec.source.force.',
+      'The file in spec.source is identical to an earlier version, so the hub made no new version.',
+      'To return to the earlier version, pin it with spec.rollout.version. To import the file as a new version, set spec.source.force.',
       VERSIONS,
     ),
   },
   SourceNotRead: {
     conditions: { SourceImported: 'Warning' },
     advice: info(
-      'The model continued its earlier versions after a restore, and did not import spec.source.',
+      'After a restore, the model kept its earlier versions, and the hub did not import spec.source.',
       'To import it, change spec.source.revision.',
       EDIT_MODEL,
     ),
@@ -105,7 +106,7 @@ export const ADMISSION = {
     message: (name: string, key: string, edits: readonly string[]) =>
       `${key} in ConfigMap ${name} differs from the file that the hub read; to import it, set spec.source.${edits.join(' and spec.source.')}`,
     advice: warning(
-      'The ConfigMap of spec.source has another file. The hub does not import it by itself, because it could replace a trained model.',
+      'The file in the ConfigMap of spec.source has changed. The hub does not import it automatically, because the file could replace a trained model.',
       'To import the file, set the fields of spec.source that the message names, usually spec.source.revision. Otherwise put the earlier file back.',
       EDIT_MODEL,
     ),
@@ -125,7 +126,7 @@ export const ADMISSION = {
       ThreadsApplied: 'Warning',
     },
     advice: HUB_ADVICE.HubOutdated,
-    note: 'A hub without any support for `rollout` publishes no version until then.',
+    note: 'If the spec has `rollout` and the hub does not support it at all, no version is published until you upgrade the hub.',
   },
   Admitted: {
     conditions: { Admitted: 'Normal' },

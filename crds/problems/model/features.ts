@@ -19,7 +19,7 @@ export const FEATURES = {
         : `nodes of this model also serve ${others}; the older ${oldest} answers the short name there, so clients of this model must use ${name}`,
     brief: 'another model on its nodes has this name',
     advice: warning(
-      'Another EdgeModel on the same nodes has this name, so the short name does not reach this model there.',
+      'An EdgeModel of another namespace has the same name and is served on the same nodes. On these nodes, a request without the namespace does not reach this model.',
       'Make clients request {namespace}.{name}, or separate the models with spec.serving.nodeSelector.',
     ),
   },
@@ -54,7 +54,7 @@ export const FEATURES = {
       'Remove the fields that the message names.',
       EDIT_MODEL,
     ),
-    note: 'Gates block a rollout until then.',
+    note: 'A rollout with gates cannot advance until you remove the gates.',
   },
   HistoryLimited: {
     conditions: { HistoryLimited: 'None' },
@@ -72,7 +72,7 @@ export const FEATURES = {
       'Some agents do not use the requested number of threads. They keep serving.',
       'If this lasts, lower spec.serving.threads, or upgrade the agents.',
     ),
-    note: 'Such an agent is still reloading, has fewer CPUs, or is outdated.',
+    note: 'Such an agent is still reloading the model, has too few CPUs, or runs an older release.',
   },
   ThreadsApplied: { conditions: { ThreadsApplied: 'None' } },
   Drifted: {
@@ -80,8 +80,8 @@ export const FEATURES = {
     message: describeDrift,
     brief: 'predictions have drifted',
     advice: warning(
-      "Predictions have drifted since the version's first period. A campaign starts automatically.",
-      'Check the sensors, and that status.retraining names a new campaign.',
+      'Predictions have drifted: they differ from those in the first period that this version was served. A campaign starts automatically.',
+      'Check the sensors. Also check that status.retraining names a new campaign.',
       DESCRIBE_MODEL,
     ),
   },
@@ -139,7 +139,7 @@ export const FEATURES = {
     brief: 'spec.publishTo denies access',
     advice: warning(
       "Versions are not exported, because the server of spec.publishTo denies the hub's request.",
-      'Renew the credentials, or let them write there (docs/kinds/edgemodel.md#exports).',
+      "Renew the hub's credentials, or give them write access to the destination (docs/kinds/edgemodel.md#exports).",
     ),
   },
   VersionTaken: {
@@ -147,11 +147,11 @@ export const FEATURES = {
     message: describeExportFailure,
     brief: 'spec.publishTo has another file of this version',
     advice: warning(
-      'The version is not exported, because the destination already has another file under its name.',
+      'The version is not exported, because the destination already has a different file for this version number.',
       'Delete that file, or change storageUri in spec.publishTo.',
       EDIT_MODEL,
     ),
-    note: 'The reason also applies if the pointer there names a later version that the hub lacks.',
+    note: "This reason also appears if the destination's pointer file names a later version that this EdgeModel does not have.",
   },
   PublishFailed: {
     conditions: { Published: 'Warning' },
@@ -159,7 +159,7 @@ export const FEATURES = {
     brief: 'cannot export to spec.publishTo',
     advice: warning(
       'Versions are not exported, because the server of spec.publishTo fails or is unreachable. The hub retries.',
-      'Check the server, and that the hub can reach it.',
+      'Check that the server works and that the hub can reach it.',
       HUB_LOG,
     ),
   },
@@ -173,23 +173,23 @@ export const FEATURES = {
   TfliteWithheld: {
     conditions: { TfliteAvailable: 'Warning' },
     advice: warning(
-      'Devices keep the last good form, because the quantized form of this version is too inaccurate or was not evaluated.',
-      'Remove the cause, or set worseByAtMost or offerUnevaluated in spec.quantization, and publish a new version (docs/guides/tflite.md).',
+      'The quantized .tflite file of this version is too inaccurate or was not evaluated, so devices keep the last good file.',
+      'Remove the cause, or relax the check with spec.quantization.worseByAtMost or spec.quantization.offerUnevaluated. Then publish a new version (docs/guides/tflite.md).',
     ),
   },
   UnprotectedAncestors: {
     conditions: { OutsideGuarantee: 'Warning' },
     brief: 'earlier training had no guarantee',
     advice: warning(
-      'The guarantee of the current version does not cover all of its training.',
-      'If the message names training on the same data, create another EdgeModel from the untrained file.',
+      'The current version has a privacy guarantee, but some of its earlier training may have had none.',
+      'The message names that training. If it used the data that you want to protect, create another EdgeModel from the untrained file.',
       VERSIONS,
     ),
   },
   UnprotectedReleases: {
     conditions: { OutsideGuarantee: 'Warning' },
     advice: info(
-      'The guarantee covers training, but not what nodes report or answer while they serve the model.',
+      'The privacy guarantee covers training. It does not cover the reports and predictions that nodes send while they serve the model.',
       'If requests contain the protected data, remove what the message names: see docs/concepts/threat-model.md.',
       DESCRIBE_MODEL,
     ),

@@ -1,4 +1,4 @@
-// Lists the problems of a model whose conditions look healthy, such as a selector that matches no node.
+// Lists the problems of a model that its conditions do not show, such as a selector that matches no node.
 import { findCondition } from '../../common/find-condition.ts'
 import type { EdgeModelSpec, EdgeModelStatus } from '../../edge-model/edge-model.ts'
 import { info, warning } from '../advice.ts'

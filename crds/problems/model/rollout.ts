@@ -14,7 +14,7 @@ function describeLoss({ rollout }: BriefFacts): string {
   ).trim()
 }
 
-/** A step can complete without its offline nodes, so they are the cause only if no node serves the version. */
+/** Blames an offline node only if no node serves the version, because a step can complete without offline nodes. */
 function describeStall({ rollout }: BriefFacts): string {
   const { candidateVersion, stepNodes = [], gates } = rollout ?? {}
   const isServed = stepNodes.some(({ state }) => state === 'Serving')
@@ -26,7 +26,7 @@ function describeStall({ rollout }: BriefFacts): string {
   return `v${candidateVersion} is stuck${cause ? `: ${cause}` : ''}`
 }
 
-/** With no new version waiting, a pause may still hold back the stable version from nodes that missed its rollout. */
+/** Even if no new version is waiting, a pause can block nodes that have not yet received the stable version. */
 function describePause({ rollout }: BriefFacts): string {
   const version = rollout?.candidateVersion ?? rollout?.waitingVersions?.at(-1)
   return version === undefined
@@ -63,15 +63,18 @@ export const ROLLOUT = {
     phase: 'RollingOut',
     brief: describeLoss,
     advice: critical(
-      'Nodes disconnected after they received the version, which may have crashed them. The rollout waits.',
-      'Check these nodes. If the version is the cause, use rollout abort. Otherwise label them tributary.dev/hold=yes, so that other nodes replace them, or use rollout promote.',
+      'Nodes disconnected after they received the new version. The version may have crashed them, so the rollout waits.',
+      'Check these nodes. If the version is the cause, run tributary rollout abort. Otherwise label the nodes tributary.dev/hold=yes, so that other nodes replace them. To end the step without them, run tributary rollout promote.',
       SHOW_ROLLOUT,
     ),
   },
   Soaking: {
     conditions: { RolledOut: 'None' },
     phase: 'RollingOut',
-    advice: info("The step's nodes serve the version, and wait for minReadySeconds.", ...FOLLOW),
+    advice: info(
+      'The nodes of the current step serve the new version. The rollout waits until they have served it for minReadySeconds.',
+      ...FOLLOW,
+    ),
   },
   Measuring: {
     conditions: { RolledOut: 'None' },
@@ -81,7 +84,10 @@ export const ROLLOUT = {
   WaitingForWindow: {
     conditions: { RolledOut: 'None' },
     phase: 'RollingOut',
-    advice: info('Nodes switch when the next of spec.rollout.windows opens.', ...FOLLOW),
+    advice: info(
+      'Nodes switch to the new version when the next time window in spec.rollout.windows opens.',
+      ...FOLLOW,
+    ),
   },
   AwaitingConfirmation: {
     conditions: { RolledOut: 'Normal' },
@@ -97,8 +103,8 @@ export const ROLLOUT = {
     phase: 'RollingOut',
     brief: ({ rollout }) => `v${rollout?.candidateVersion} waits to be promoted`,
     advice: info(
-      'The last step has ended. The remaining nodes still serve the previous version.',
-      'Promote the version to update them.',
+      'The last step has ended, but the steps did not cover all nodes. The remaining nodes still serve the previous version.',
+      'To update these nodes, promote the new version.',
       rollout('promote'),
     ),
   },
@@ -106,8 +112,8 @@ export const ROLLOUT = {
     conditions: { RolledOut: 'Normal' },
     phase: 'Paused',
     brief: describePause,
-    advice: info('The rollout is paused.', 'Promote it to resume.', rollout('promote')),
-    note: 'Nodes still roll back.',
+    advice: info('The rollout is paused.', 'To resume the rollout, promote it.', rollout('promote')),
+    note: 'A version that fails is still rolled back.',
   },
   ProgressDeadlineExceeded: {
     conditions: { RolledOut: 'Warning' },
@@ -115,23 +121,23 @@ export const ROLLOUT = {
     brief: describeStall,
     advice: warning(
       'The rollout is stuck: its step has taken longer than spec.rollout.progressDeadlineSeconds.',
-      'See what the step waits for, then abort or promote it.',
+      'Find out what the step is waiting for. Then abort or promote the rollout.',
       SHOW_ROLLOUT,
     ),
-    note: 'The step continues if more results arrive.',
+    note: 'The step still continues if the cause goes away.',
   },
   RollingBack: {
     conditions: { RolledOut: 'Warning' },
     phase: 'RollingBack',
     brief: describeRejection,
-    advice: warning('The version was rejected, and its nodes are rolling back.', ...FOLLOW),
+    advice: warning('The version was rejected, and the nodes that received it are rolling back.', ...FOLLOW),
   },
   RolledBack: {
     conditions: { RolledOut: 'Warning' },
     brief: describeRejection,
     advice: warning(
       'The version was rejected, and the connected nodes have rolled back.',
-      'Publish a corrected version. If the version was not at fault, use rollout retry.',
+      'Publish a corrected version. If the rejected version was not at fault, run tributary rollout retry.',
       SHOW_ROLLOUT,
     ),
     note: 'The next version starts its own rollout.',
@@ -151,7 +157,7 @@ export const ROLLOUT = {
     brief: 'the pinned version does not exist',
     advice: critical(
       'The pinned version does not exist, so the rollout has stopped.',
-      'Set spec.rollout.version to a version that exists, or remove it.',
+      'Set spec.rollout.version to a version that exists, or remove the field.',
       VERSIONS,
     ),
   },
@@ -171,7 +177,7 @@ export const ROLLOUT = {
         ? `too few predictions to evaluate ${gates.join(', ')}`
         : "no node has made enough predictions yet on both the version's first period and a later one",
     advice: info(
-      'The model has answered too few requests for a decision.',
+      'The model has answered too few requests to evaluate a gate or to detect drift.',
       'Wait for more requests, or add nodes in spec.rollout.steps.',
     ),
   },
@@ -198,8 +204,8 @@ export const ROLLOUT = {
     message: (count: string) => `${count}; the others are not connected to the hub, see status.agents`,
     phase: 'NotConnected',
     advice: warning(
-      'Ready nodes have no agent that is connected to the hub. Running agents keep serving, but get no new version.',
-      "Check that the nodes have agent pods and reach the chart's hub.address, and read the fetchers' logs.",
+      'Some nodes are Ready, but have no agent that is connected to the hub. Running agents keep serving, but get no new version.',
+      "Check that the nodes have agent pods and can reach the chart's hub.address. Also read the fetchers' logs.",
       'kubectl get pods -n {system} -l app.kubernetes.io/component=agent-fetcher -o wide',
     ),
     note: 'The reason appears after two minutes without a connection.',

@@ -35,19 +35,25 @@ const POD_STUCK: NodeAdvice = {
 const isStuck = ({ reason, details }: NodeIssues[number]): boolean =>
   reason === 'PodPending' && !!details?.cause
 
-/** Returns undefined if the table lacks the reason, as for one that Kubernetes or a newer release reports. */
+/** Returns undefined if the table lacks the reason. Kubernetes or a newer release may report such a reason. */
 export const findNodeAdvice = (
   table: Readonly<Record<string, NodeAdvice>>,
   issue: NodeIssues[number] | undefined,
 ): NodeAdvice | undefined => issue && (isStuck(issue) ? POD_STUCK : findRow(table, issue.reason))
 
-/** Sort key for the likeliest cause: 0 for a failure, 1 for an absent node, 2 for a state of healthy nodes too. */
+/**
+ * A sort key that puts the likeliest cause of a campaign's problem first: 0 for a failure, 1 for a node that is
+ * unavailable (for example offline), and 2 for a state that healthy nodes can also have, such as Late.
+ */
 export function rankCause(issue: NodeIssues[number]): number {
   if (findNodeAdvice(PARTICIPANT_ADVICE, issue)?.severity !== 'Info') return 0
   return WEAK_REASONS.includes(issue.reason) ? 2 : 1
 }
 
-/** If a pod is stuck, drops the pods that are merely starting. Both are PodPending, and would be reported as one. */
+/**
+ * If any pod is stuck, drops the pods that are only starting. Stuck and starting pods both have the reason PodPending,
+ * so they would otherwise be reported as one group.
+ */
 export function withoutStartingPods(issues: NodeIssues): NodeIssues {
   return issues.some(isStuck)
     ? issues.filter((each) => each.reason !== 'PodPending' || isStuck(each))

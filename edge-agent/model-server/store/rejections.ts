@@ -3,18 +3,22 @@ import { isDiskUnusable } from '#util/files/disk-errors.ts'
 import { getErrorMessage, ReasonedError } from '#util/errors.ts'
 
 export const REJECTION_REASONS = {
-  DownloadFailed: 'The manifest or the model could not be downloaded from the hub. The agent retries.',
-  ManifestUntrusted: 'The manifest is malformed or no trusted key signed it.',
+  DownloadFailed:
+    'The model or its version manifest could not be downloaded from the hub. The agent retries.',
+  ManifestUntrusted: 'The version manifest is malformed, or no trusted key signed it.',
   ManifestMismatch: 'The manifest is signed, but for another namespace, name or version.',
-  VersionRollback: 'The version is lower than the loaded one and was not signed more recently.',
-  VersionConflict: 'The version is already loaded with different bytes; versions are immutable.',
+  VersionRollback:
+    "The agent refuses to go back to a lower version, because that version's signature is not newer than the loaded version's.",
+  VersionConflict:
+    'The agent has already loaded a different file with this version number. A version must never change.',
   DigestMismatch: "The model's digest does not match the signed manifest.",
   ModelUnusable:
     'ONNX Runtime cannot load the model, the model fails on all-zero input, or it exceeds the memory or time limit.',
   WeightsInvalid: 'The version is signed as safetensors, but its header is invalid.',
   ModelSetAside:
     'The model repeatedly crashed the server while loading or during its first inferences. This pod does not retry it.',
-  ModelFailing: 'The canary failed most requests while the hub was unreachable, and the node rolled it back.',
+  ModelFailing:
+    'The new version failed most requests while the hub was unreachable, so the node rolled back by itself.',
   LoadInterrupted: 'An external signal or a lack of resources interrupted loading. The agent retries.',
   DiskUnusable:
     "The agent's state directory is not writable: the disk is full or read-only, or permission is denied.",

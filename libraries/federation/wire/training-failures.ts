@@ -10,17 +10,18 @@ export const FAILURE_REASONS = {
   DatasetTooSmall:
     "The node has fewer training samples than `privacy.guarantee.rows.minRows`, or than a site's `require.minCount`.",
   DatasetNotProtected:
-    'A `Rows` guarantee cannot cover the data set: it grows, it changed during the campaign, its samples share rows, or the model would choose which rows count.',
+    'A `Rows` guarantee cannot cover the data set. For example, the data set keeps growing, it changed during the campaign, or several samples share a row. The message gives the cause.',
   AssignmentRejected:
     "The pod's own privacy settings do not allow what the hub or an edge controller asked for. The message names the difference.",
   EvaluatorHasTrained:
-    'The node has trained in this campaign before it became an evaluator, so it sends no scores.',
+    'The node is an evaluator, but it sends no scores because it trained earlier in this campaign.',
   TrainingDiverged: 'The loss or a parameter became infinite or NaN during training.',
   GraphsUnusable:
     'The compiled graphs or the parameters could not be loaded: they do not match the graph descriptor, or ONNX Runtime rejects them.',
   GpuUnusable:
     '`training.device` is GPU, but the pod finds no GPU, or the GPU fails with this model. The message says what to change.',
-  BlobRefused: 'A blob that the assignment references is missing at the hub, or the hub denies access to it.',
+  BlobRefused:
+    'The pod cannot download a file that it needs for the round. The hub lacks the file, or denies access to it.',
   DiskUnusable:
     "The pod's work directory is not writable: the disk is full or read-only, or permission is denied.",
   UpdateRefused: 'The hub rejected the finished update. The message contains its reason.',
@@ -29,13 +30,13 @@ export const FAILURE_REASONS = {
   TrainerCrashed:
     'The training thread exited without a result, or a container trainer restarted three times during one task, usually because it ran out of memory.',
   TrainerFailed:
-    "A container trainer reported an error. The message has its code; the container's log has the details.",
+    "A container trainer reported an error. The message has the error code, and the container's log has the details.",
   TrainerResultInvalid:
     "A container trainer's result was rejected: its tensors do not match the model's names and shapes, or a required number is missing.",
   TrainerUnresponsive:
     'A container trainer did not ask for its task within `startTimeoutSeconds`: it is still loading, keeps crashing or does not use the protocol.',
   TrainerHung:
-    'A container trainer has sent nothing for `taskTimeoutSeconds`, or has not returned from the task of an earlier round. The operator replaces its pod.',
+    'A container trainer has sent nothing for `taskTimeoutSeconds`, or is still busy with the task of an earlier round. The operator replaces its pod.',
   TrainerKilled:
     'Training or evaluation crashed the pod twice, usually because it ran out of memory, and this pod will not retry it. The message says what to change.',
   InternalError: 'An unexpected error. The message contains the known details.',
