@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { SampleTable } from '#data-readers/read.ts'
 import { getCandidates } from './candidates.ts'
 import type { DeviceParts } from './engine/device.ts'
-import { loadDeviceData, buildDevices } from './fleet-data.ts'
+import { loadDeviceData, buildDevices, warnOfScatteredSamples } from './fleet-data.ts'
 import { prepareSimulation } from './prepare.ts'
 import { DeviceReader } from './engine/device-reader.ts'
 import type { DeviceData } from './fleet/tables.ts'
@@ -65,4 +65,33 @@ it("caps a device's bandwidth at the profile's limit and the campaign's limit", 
     [70_000, 70_000],
     [50_000, 50_000],
   ])
+})
+
+const EVEN = 'devices: 3\ndata: { split: { type: Even } }'
+it.each([
+  { rows: 'independent rows', settings: {}, fleet: EVEN, warnings: 0 },
+  { rows: 'subjects', settings: { groupBy: ['label'] }, fleet: EVEN, warnings: 1 },
+  {
+    rows: 'subjects in their own directories',
+    settings: { groupBy: ['label'] },
+    fleet: 'seed: 1',
+    warnings: 0,
+  },
+])('warns only if a split scatters series or subjects: $rows', async ({ settings, fleet, warnings }) => {
+  const datasets = [
+    { name: 'digits', hostPath: '/srv/digits/samples.csv', labelColumns: ['label'], ...settings },
+  ]
+  writeTestFolder(folder, { rounds: { a: {} }, data: { a: 12, b: 12 }, fleet, profile: { datasets } })
+  const [loaded] = await loadFleets()
+  const { split } = (await prepareSimulation(folder)).fleet.data
+  expect([...(loaded?.data.values() ?? [])].every((own) => 'table' in own)).toBe(true)
+  expect(warnOfScatteredSamples(split, loaded?.data.values() ?? [])).toHaveLength(warnings)
+})
+
+it('names all pooled directories, because messages count the samples of all', async () => {
+  writeTestFolder(folder, { rounds: { a: {} }, data: { a: 4, b: 5, c: 6 }, fleet: EVEN })
+  const [loaded] = await loadFleets()
+  expect(loaded?.data.get('device-1')).toMatchObject({
+    table: { rows: 15, path: `${join(folder, 'data/a/samples.csv')} (pooled with 2 more)` },
+  })
 })

@@ -130,6 +130,16 @@ async function partitionSharedData(
   return { table, rows: new Map(names.map((name, index) => [name, parts[index] ?? new Uint32Array()])) }
 }
 
+/** These splits deal out single samples, so a device can train on the neighbors of another device's held-out samples. */
+export function warnOfScatteredSamples({ type }: Split, data: Iterable<DeviceData>): string[] {
+  const [own] = data
+  if (type === 'Folders' || type === 'Column' || !own || 'reason' in own || 'folders' in own.table) return []
+  if (!own.table.spans && !own.table.groups) return []
+  return [
+    `data.split.type is ${type}, which spreads each series or subject over several devices, so the held-out scores may be too good; use Folders in fleet.yaml, with a directory for each device`,
+  ]
+}
+
 /** Pooled directories are read with one profile's settings, which would convert the values of the wrong nodes. */
 function assertOneConversion({ type }: Split, campaign: SimulationInput['campaign']): void {
   const evaluating = listEvaluatorProfiles(campaign)

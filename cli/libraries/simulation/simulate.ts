@@ -21,7 +21,7 @@ import { TrainerPool, type TrainerPoolOptions } from './engine/trainer-pool.ts'
 import { isBrief } from './brief-work.ts'
 import { findTestEvaluator, getCandidates, getEvaluators } from './candidates.ts'
 import { chooseName } from './comparisons.ts'
-import { loadDeviceData, buildDevices } from './fleet-data.ts'
+import { loadDeviceData, buildDevices, warnOfScatteredSamples } from './fleet-data.ts'
 import type { SimulationInput } from './input.ts'
 import { simulateCampaign, type RunResult, type RunPlan } from './engine/engine.ts'
 import { chooseScratchDir, estimateModelCopies } from './scratch.ts'
@@ -192,7 +192,12 @@ class TrainerPoolCache {
         findTestEvaluator(this.#prepared.campaign, round) ??
         chooseTestDataset([...candidates.values()].map((candidate) => candidate.dataset))
       const test = await raceAbort(this.#readTestSet(round, ofTest), signal)
-      for (const warning of [...collectDataWarnings([...data.values()]), ...(test?.warnings ?? [])])
+      const ofSplit = warnOfScatteredSamples(this.#prepared.fleet.data.split, data.values())
+      for (const warning of [
+        ...collectDataWarnings([...data.values()]),
+        ...ofSplit,
+        ...(test?.warnings ?? []),
+      ])
         this.#options.onWarning?.(warning)
       const scored = await raceAbort(loadDeviceData(this.#prepared, evaluators), signal)
       for (const [name, own] of scored) if (evaluators.has(name)) data.set(name, own)

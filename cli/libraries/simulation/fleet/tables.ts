@@ -96,10 +96,13 @@ export async function readSharedData(
   if (first === undefined)
     throw new TrainingFailure('DatasetUnreadable', 'no data found; expected a directory under data/')
   const configure = (path: string): DatasetConfiguration => toConfiguration(path, dataset)
-  if (hasFiles(dataset)) return await listFolders([configure(first), ...others.map(configure)])
+  // Messages count the samples of all paths, so they must not name only the first.
+  const name = others.length === 0 ? {} : { path: `${first} (pooled with ${others.length} more)` }
+  if (hasFiles(dataset))
+    return { ...(await listFolders([configure(first), ...others.map(configure)])), ...name }
   const tables = [await readSharedTable(first, dataset)] as [SampleTable, ...SampleTable[]]
   for (const path of others) tables.push(await readSharedTable(path, dataset))
-  return others.length === 0 ? tables[0] : combineTables(tables)
+  return others.length === 0 ? tables[0] : { ...combineTables(tables), ...name }
 }
 
 export function getReport(data: SharedData): DataReport {
