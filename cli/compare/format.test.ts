@@ -32,6 +32,11 @@ it('samples a long curve from its first round to its last, and says so', () => {
   ])
 })
 
+it('says where a curve ends if that is between two sampled rounds', () => {
+  const lines = formatCurve({}, compareCampaigns([source('long', rounds(100)), source('short', rounds(87))]))
+  expect(lines.slice(-2)).toEqual(['89 0.9889 0.9886 (ended at 87)', '100 0.9901 –'])
+})
+
 it('numbers the columns of ten campaigns', () => {
   const ten = compareCampaigns(
     Array.from({ length: 10 }, (_, index) => source(`traffic-2026010${index}-0200`)),

@@ -71,8 +71,9 @@ function formatCurves(
     format(step),
     ...series.map((points) => {
       const reached = points.findLast(({ x }) => x <= step)
-      const hasEnded = (points.at(-1)?.x ?? 0) <= (steps[row - 1] ?? -1)
-      return reached && !hasEnded ? formatNumber(reached.y) : NONE
+      const end = points.at(-1)?.x ?? 0
+      if (!reached || end <= (steps[row - 1] ?? -1)) return NONE
+      return `${formatNumber(reached.y)}${end < step ? ` (ended at ${format(end)})` : ''}`
     }),
   ])
   const sampled =
