@@ -42,7 +42,7 @@ describe('field tables in docs/reference/api.md', () => {
       '| `valves[]` | list | required | All of them. |',
       '| `valves[].name` | string | required | Its name. |',
       '',
-      'The API server also checks:',
+      expect.stringMatching(/^The API server also checks/),
       '',
       '- mode Off has no share',
       '',

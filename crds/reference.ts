@@ -15,6 +15,8 @@ const KUBERNETES_FIELDS = new Set([
 ])
 
 const END = '<!-- end -->'
+const CHECKS =
+  'The API server also checks how fields combine, and rejects a manifest with these messages. An error usually begins with the value that caused it:'
 
 /** Replaces the tables between `<!-- reasons KIND -->` and `<!-- end -->` in the page. */
 export function withReasons(page: string, reasons: Readonly<Record<string, Rows>>): string {
@@ -46,7 +48,7 @@ function explain({ cause, next, byCondition = {} }: Advice, note?: string): stri
 /** Advice is written for a terminal, so it marks neither fields nor links. */
 const toMarkdown = (text: string): string =>
   fillText(text, {}).replaceAll(
-    /docs\/([\w/-]+\.md(?:#[\w-]+)?)|\b[a-z]\w+(?:\.[a-z][\w[\]]*)+/g,
+    /docs\/([\w/-]+\.md(?:#[\w-]+)?)|\b[a-z]\w+(?:\.[a-z][\w[\]]*)+(?:\/[\w=-]+)?/g,
     (field, page?: string) => (page ? `[${page}](../${page})` : `\`${field}\``),
   )
 
@@ -83,7 +85,7 @@ function renderSpecTable(shape: Schema): string[] {
     // Immutability is already stated in the field's description.
     .filter(({ rule }) => !rule.includes('oldSelf'))
     .map(({ message }) => `- ${message}`)
-  const checks = rules.length === 0 ? [] : ['', 'The API server also checks:', '', ...rules]
+  const checks = rules.length === 0 ? [] : ['', CHECKS, '', ...rules]
   return ['| field | type | default | meaning |', '|---|---|---|---|', ...rows, ...checks]
 }
 

@@ -32,7 +32,7 @@ export function memberSchemas(table: ChoiceTable): object {
       const member = z.object(parameters)
       return [
         memberName(type),
-        (rule ? withRule(member, rule) : member).optional().describe(`Parameters of type ${type}.`),
+        (rule ? withRule(member, rule) : member).optional().describe(`Settings for type ${type}.`),
       ]
     }),
   )

@@ -21,7 +21,7 @@ export const Scale = z
         width: z.number().gt(0).max(1e15).describe('Divisor, such as the standard deviation.'),
       })
       .optional()
-      .describe('Parameters of type Fixed.'),
+      .describe('Settings for type Fixed.'),
   })
   .meta(validations(...memberRequiresType('Fixed'), ...typeRequiresMember('Fixed')))
   .describe('Scaling of the column. It is built into the model, so inference requests send raw values.')
@@ -37,7 +37,7 @@ const Missing = z
     fixed: z
       .object({ value: z.number().min(-1e15).max(1e15).describe('Imputed value, before scaling.') })
       .optional()
-      .describe('Parameters of type Fixed.'),
+      .describe('Settings for type Fixed.'),
   })
   .meta(validations(...memberRequiresType('Fixed'), ...typeRequiresMember('Fixed')))
   .describe(

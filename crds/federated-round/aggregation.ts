@@ -23,8 +23,8 @@ const inOrder = typesWithMember(STRATEGIES).toSorted(
 const Clipping = z
   .object({
     type: typeEnum(CLIPPINGS).describe(describeTypes(CLIPPINGS)),
-    adaptive: z.object(CLIPPINGS.Adaptive.parameters).optional().describe('Parameters of type Adaptive.'),
-    fixed: z.object(CLIPPINGS.Fixed.parameters).optional().describe('Parameters of type Fixed.'),
+    adaptive: z.object(CLIPPINGS.Adaptive.parameters).optional().describe('Settings for type Adaptive.'),
+    fixed: z.object(CLIPPINGS.Fixed.parameters).optional().describe('Settings for type Fixed.'),
   })
   .meta(validations(...memberRules(CLIPPINGS)))
   .describe(

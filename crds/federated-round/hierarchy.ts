@@ -77,7 +77,7 @@ export const Hierarchy = z
       .describe(
         'Flat: all nodes send their updates to the hub. Zones: nodes send their updates to the edge controller of their zone, which forwards only their weighted sum.',
       ),
-    zones: Zones.optional().describe('Parameters of type Zones.'),
+    zones: Zones.optional().describe('Settings for type Zones.'),
   })
   .meta(validations(...memberRequiresType('Zones')))
   .prefault({})

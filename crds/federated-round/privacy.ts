@@ -46,7 +46,7 @@ const Rows = z
       }),
     ),
   )
-  .describe('Parameters of type Rows.')
+  .describe('Settings for type Rows.')
 
 const Guarantee = z
   .object({

@@ -17,7 +17,7 @@ const EvaluationTask = z
       .optional()
       .describe('The model version to evaluate. Default: the version served when the campaign starts.'),
   })
-  .describe('Parameters of type Evaluation.')
+  .describe('Settings for type Evaluation.')
 
 export const Task = z
   .object({

@@ -135,7 +135,7 @@ const ContainerTrainer = z
         "Extra group IDs of the pod, such as 44 (video) on a Jetson. The Helm chart's trainers.allowed must permit them.",
       ),
   })
-  .describe('Parameters of type Container.')
+  .describe('Settings for type Container.')
 export type ContainerTrainer = z.output<typeof ContainerTrainer>
 
 export const Trainer = z

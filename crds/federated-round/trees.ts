@@ -30,7 +30,7 @@ export const Trees = z
     ),
   )
   .describe(
-    'Parameters of type Trees. Each round adds one tree. With three or more classes, it adds one tree per class.',
+    'Settings for type Trees. Each round adds one tree. With three or more classes, it adds one tree per class.',
   )
 export type Trees = z.output<typeof Trees>
 

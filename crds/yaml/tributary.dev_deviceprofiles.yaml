@@ -129,9 +129,9 @@ spec:
                             message: operators In and NotIn require values; Exists and DoesNotExist must have none
                   description: Nodes that belong to the profile. An empty selector matches every node.
                 includeSites:
-                  description: "If true, nodeSelector also matches the Sites that allow this namespace. A site has its own paths
-                    for each data set, and runs only the sensors and actuators of its owner's profile.
-                    Default: false."
+                  description: "If true, nodeSelector also matches the Sites that allow this namespace. A site's owner chooses
+                    the paths of each data set. A site runs only the sensors and actuators that its owner has
+                    configured, not those of this profile. Default: false."
                   type: boolean
                 datasets:
                   x-kubernetes-list-type: map
@@ -171,8 +171,9 @@ spec:
                               - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                 message: "must be a name: lower-case letters, digits, - and ."
                                 messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
-                            description: EdgeModel in the same namespace, queried through the node's agent for each new row or window. It
-                              must declare inputs and be served on the profile's nodes.
+                            description: The EdgeModel whose predictions are reported. The node's agent runs it on each new row or window
+                              of rows. It must be in the same namespace, set `inputs`, and be served on the
+                              profile's nodes.
                           intervalSeconds:
                             description: Minimum time between two updates of a twin, to save traffic. If unset, changes are sent at once.
                             type: integer
@@ -180,20 +181,23 @@ spec:
                             maximum: 86400
                         required:
                           - model
-                        description: Sends each device's name, latest prediction and actuator state to the hub, which serves them as
-                          twins. Readings stay on the node. Requires sensor. Logits pass through a softmax.
-                          Payloads are cut to 256 characters.
+                        description: Sends each device's name, latest prediction and actuator state to the hub. The hub serves this
+                          record, the device's twin, to applications. Readings stay on the node. Logits are
+                          converted to probabilities, and an actuator's payload is cut to 256 characters.
+                          Requires `sensor`.
                       hostPath:
-                        description: "Absolute path on every node of the profile: a file, such as /srv/x.csv, or a directory if files
-                          is set. The directory, which cannot be /, is mounted read-only into training pods.
-                          Each row is a sample; the content decides the format."
+                        description: Absolute path on every node of the profile. It names a file, such as /srv/x.csv, or a directory
+                          if `files` is set. Training pods mount that directory, or the file's directory,
+                          read-only. The directory cannot be /. Each row of a table is a sample. Nodes detect
+                          the format from the content.
                         type: string
                         maxLength: 1024
                       files:
-                        description: Glob of the files to read, such as counts-*.csv, site=*/day=*/*.parquet or **/*.parquet. They
-                          form one table, in natural name order (2 before 10), and may differ in format.
-                          Subdirectories named key=value add a column. With labels, each file is a sample
-                          instead; **/* reads all.
+                        description: Glob of the files to read in hostPath, such as counts-*.csv, site=*/day=*/*.parquet or
+                          **/*.parquet. **/* matches all files. The files form one table, and may differ in
+                          format. They are read in natural name order (2 before 10). A subdirectory named like
+                          site=north adds the column `site`. If `labels` is set, each file is one sample
+                          instead.
                         type: string
                         maxLength: 256
                         x-kubernetes-validations:
@@ -204,9 +208,10 @@ spec:
                               without hidden or parent directories, control characters, brackets, backslashes
                               or $'"
                       allowTrainers:
-                        description: "If true, container trainers that the chart allows may read this data set, and could send it
-                          elsewhere. They get the named file, or with files the whole directory, and read it
-                          in their own way, so it may have any format. Default: false."
+                        description: "If true, the container trainers that the chart allows may read this data set. Such a trainer
+                          could send the data elsewhere. It gets the file in hostPath, or the whole directory
+                          if `files` is set. The trainer parses the data itself, so the data may have any
+                          format. Default: false."
                         type: boolean
                       labels:
                         type: object
@@ -220,24 +225,25 @@ spec:
                               - Parquet
                               - Masks
                               - None
-                            description: "Folder: a directory's name is the class of its files. Table: a file lists file names and labels.
-                              LabelStudio: such a list, exported by Label Studio as JSON, JSON-MIN or CSV.
-                              Parquet: each row has an image or a recording and its labels, as on Hugging
-                              Face; this is the default for .parquet files if the model takes images or audio.
-                              Masks: each image has a PNG with the class of each pixel. None: no labels, as
-                              for an autoencoder."
+                            description: "Where the labels are. Folder: a directory's name is the class of its files. Table: a table lists
+                              file names and their labels. LabelStudio: a Label Studio export (JSON, JSON-MIN
+                              or CSV) has the labels. Parquet: each row has an image or a recording and its
+                              labels, as on Hugging Face. Masks: each image has a PNG with the class of each
+                              pixel. None: there are no labels, as for an autoencoder. If `labels` is unset
+                              and the model takes images or audio, .parquet files are read as type Parquet."
                           level:
-                            description: "Folder only: the directory that names the class. 1 is the directory directly below hostPath, and
-                              -1 is the directory that holds the file. Default: the first directory that a
-                              wildcard of files matches."
+                            description: "For type Folder: which directory in a file's path names its class. 1 is the directory directly
+                              below hostPath, and -1 is the directory that holds the file. By default, it is
+                              the first directory for which the glob in `files` has a wildcard."
                             type: integer
                             minimum: -16
                             maximum: 16
                           file:
-                            description: Path of a file, relative to hostPath. Type Table requires it, and reads file names and labels
-                              from it. For LabelStudio, it is the export, by default the newest one with a
-                              name such as project-1-at-2026-12-31-….json. For Masks, it lists the colors of
-                              the classes, like labelmap.txt of CVAT or label_colors.txt of CamVid.
+                            description: Path of the file that describes the labels, relative to hostPath. For type Table, it is required,
+                              and lists file names and labels. For LabelStudio, it is the export; the default
+                              is the newest file with a name like project-1-at-2026-12-31-….json. For Masks,
+                              it lists the colors of the classes, like labelmap.txt of CVAT or
+                              label_colors.txt of CamVid.
                             type: string
                             maxLength: 256
                             x-kubernetes-validations:
@@ -247,10 +253,11 @@ spec:
                                 messageExpression: "'\"' + self + '\": must be a path below hostPath, such as labels.csv, without hidden or
                                   parent directories, control characters, $, * or ?'"
                           fileColumn:
-                            description: "Table and LabelStudio: the column of file names. Parquet: the column of images or recordings.
-                              Default: a column with a name such as file, filename, path, image or id. If none
-                              of the listed paths exists, files are matched by name alone. A name that matches
-                              several files labels none of them."
+                            description: "For types Table and LabelStudio: the column that has each file's path. For Parquet: the column
+                              of images or recordings. Default: a column with a name such as file, filename,
+                              path, image or id. If none of the paths in the column exists, nodes ignore the
+                              directories and match by file name. If several files then have the same name,
+                              none of them gets the label."
                             type: string
                             minLength: 1
                             maxLength: 256
@@ -265,7 +272,8 @@ spec:
                                 messageExpression: "'\"' + self + '\": must be a path below hostPath, such as masks, without hidden or parent
                                   directories, control characters, $, * or ?'"
                           suffix:
-                            description: "Masks only: with _mask, the mask of a.jpg is a_mask.png. Default: a.png."
+                            description: "For type Masks: the suffix of a mask's file name. With _mask, the mask of a.jpg is a_mask.png.
+                              If unset, it is a.png."
                             type: string
                             maxLength: 64
                             x-kubernetes-validations:
@@ -273,8 +281,9 @@ spec:
                                 message: must be a suffix such as _mask, using letters, digits, -, _ and .
                                 messageExpression: "'\"' + self + '\": must be a suffix such as _mask, using letters, digits, -, _ and .'"
                           colors:
-                            description: "Masks only: the class of each color. Any other color is read as 255. A mask with such a color is
-                              skipped, unless the EdgeModel's ignore lists 255."
+                            description: "For type Masks: the class that each color stands for. A pixel with an unlisted color gets the
+                              value 255. A mask with such a pixel is skipped, unless the EdgeModel's
+                              outputs[].ignore lists 255."
                             minItems: 1
                             maxItems: 256
                             type: array
@@ -331,15 +340,18 @@ spec:
                             message: type Table requires file, such as labels.csv
                           - rule: self.type != 'Masks' || has(self.directory) || has(self.suffix)
                             message: type Masks requires directory, such as masks, or suffix, such as _mask
-                        description: Makes each file a sample, an image or a recording, and says where its label is.
+                        description: "For images or recordings: makes each file one sample, and says where its label is."
                       cacheSize:
-                        description: "Images and audio only: disk space on each node for a campaign's decoded samples, and as much
-                          again for the features of a frozen backbone. 0 turns both caches off. Default: 2Gi."
+                        description: "For images and audio: disk space on each node for caching a campaign's decoded samples. If the
+                          model's first layers are frozen, a second cache of the same size holds their output.
+                          0 turns both caches off. Default: 2Gi."
                         x-kubernetes-int-or-string: true
                         pattern: ^([0-9]+|[0-9]+\.[0-9]+)(m|k|Ki|M|Mi|G|Gi|T|Ti)?$
                       labelColumns:
-                        description: "Label columns: one integer class from 0 for SoftmaxCrossEntropy, otherwise numbers. An array's
-                          name stands for all its elements. If unset, the EdgeModel's outputs name the label."
+                        description: The columns that have the labels. With the loss SoftmaxCrossEntropy, name one column of integer
+                          classes, counted from 0. With other losses, the columns hold numbers. An array's
+                          name stands for all its elements. If unset, the EdgeModel's outputs[].column names
+                          the label.
                         minItems: 1
                         maxItems: 1024
                         type: array
@@ -349,12 +361,13 @@ spec:
                           maxLength: 256
                         x-kubernetes-list-type: set
                       weightColumn:
-                        description: Column of sample weights, from 0 to 1e12, for losses, metrics and baselines. The column is not an
-                          input by default. A weight of 0 skips the sample. A window has the weight of the row
-                          with its first label. Weights matter only among the samples of one node. The merge,
-                          scales, Balanced class weights and anomaly thresholds count samples without their
-                          weights. With privacy, metrics ignore the weights. Container trainers do not get
-                          them.
+                        description: Column that says how much each sample counts in losses, metrics and baselines, from 0 to 1e12. A
+                          weight of 0 skips the sample. The column is not an input by default. A sample of
+                          several rows takes its weight from the row that supplies its label, or the first
+                          label if there are several. Weights apply only among the samples of one node. They
+                          do not affect the merging of updates, scales, Balanced class weights or anomaly
+                          thresholds. If the campaign has `privacy`, metrics ignore the weights too. Container
+                          trainers do not get the weights.
                         type: string
                         minLength: 1
                         maxLength: 256
@@ -371,7 +384,7 @@ spec:
                               - "|"
                               - " "
                           decimal:
-                            description: Decimal separator. The other character may separate thousands.
+                            description: Decimal separator. The other of dot and comma may separate thousands.
                             type: string
                             enum:
                               - .
@@ -445,8 +458,9 @@ spec:
                         minLength: 1
                         maxLength: 256
                       missing:
-                        description: Additional strings and numbers treated as missing, such as "?", Offline or -200; quote decimals.
-                          Empty cells, NA, NaN, INF, null and similar are always missing.
+                        description: Further strings and numbers that mean a missing value, such as "?", Offline or -200. Put a number
+                          with a decimal point in quotes. Empty cells, NA, NaN, INF, null and similar are
+                          always missing.
                         minItems: 1
                         maxItems: 64
                         type: array
@@ -463,10 +477,10 @@ spec:
                           maxLength: 256
                         maxProperties: 256
                       where:
-                        description: "Keeps only the rows that have one of the listed values in each of these columns, such as {
-                          Quality: [Good] }. Case and a trailing .0 make no difference. Cells are compared
-                          before the replacements in columns[].values. With longForm, the rows that do not
-                          match count as bad readings."
+                        description: "Filters the rows. Maps each column to its allowed values, such as { Quality: [Good] }. A row is
+                          kept only if it matches in every listed column. The comparison ignores case and a
+                          trailing .0, and happens before columns[].values replaces any cell. With longForm, a
+                          row that does not match counts as a bad reading of its tag."
                         type: object
                         additionalProperties:
                           minItems: 1
@@ -483,20 +497,21 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 256
-                            description: Name of the time column. Not a feature unless the EdgeModel lists it.
+                            description: Name of the time column. It is an input only if the EdgeModel lists it.
                           timeOfDayColumn:
-                            description: Column with the time of day, such as 23:59:00, if column holds only dates.
+                            description: Column with the time of day, such as 23:59:00, if time.column holds only dates.
                             type: string
                             minLength: 1
                             maxLength: 256
                           format:
                             default: Auto
-                            description: "Auto: ISO 8601, dates with the year first, an English month name or dots (31.12.2026), ctime,
-                              yyyymmddhh[mm[ss]], and Unix time of 10, 13, 16 or 19 digits. DayFirst,
-                              MonthFirst: how to read 03/04/2026. Compact: 2026030100 is yyyymmddhh, never
-                              Unix time. Nanoseconds to Minutes: numbers in that unit, from any origin. Excel:
-                              serial dates, such as 46082.5. A year of two digits is from 1969 to 2068.
-                              Default: Auto."
+                            description: "How times are written. Auto reads ISO 8601, ctime, yyyymmddhh[mm[ss]], and Unix time of 10, 13,
+                              16 or 19 digits. It also reads dates that start with the year, have an English
+                              month name, or have dots (31.12.2026). DayFirst reads 03/04/2026 as 3 April, and
+                              MonthFirst as March 4. Compact reads 2026030100 as yyyymmddhh, never as Unix
+                              time. Minutes, Seconds, Milliseconds, Microseconds and Nanoseconds read a number
+                              in that unit, counted from any starting point. Excel reads serial dates, such as
+                              46082.5. A two-digit year means 1969 to 2068. Default: Auto."
                             type: string
                             enum:
                               - Auto
@@ -510,9 +525,9 @@ spec:
                               - Compact
                               - Excel
                           pattern:
-                            description: strftime pattern of the time column, such as "%y%m%d_%H%M%S", for times that no format fits.
-                              Month names are English. %Z recognizes UTC and GMT, and treats any other zone
-                              name as timeZone.
+                            description: strftime pattern of the time column, such as "%y%m%d_%H%M%S". Use it if no value of time.format
+                              fits. Month names must be English. %Z recognizes UTC and GMT, and reads any
+                              other zone name as time.timeZone.
                             type: string
                             maxLength: 64
                             x-kubernetes-validations:
@@ -568,7 +583,7 @@ spec:
                             minLength: 1
                             maxLength: 256
                           timeZone:
-                            description: "Time zone of these columns. Default: time.timeZone, the sensor's, or UTC."
+                            description: "Time zone of the derived columns. Default: time.timeZone, the sensor's timeZone, or UTC."
                             type: string
                             maxLength: 64
                             x-kubernetes-validations:
@@ -582,9 +597,9 @@ spec:
                               !has(self.weekend) || self.hour != self.weekend) && (!has(self.weekday) ||
                               !has(self.weekend) || self.weekday != self.weekend)
                             message: must give each column another name
-                        description: Derives input columns from each row's time. A row that combines a step has the time of the step's
-                          start. The derived columns hide stored columns of the same names. Requires time or
-                          sensor.
+                        description: Derives input columns, such as the weekday, from each row's time. With stepSeconds, a row's time
+                          is the start of its step. A derived column replaces a stored column of the same
+                          name. Requires `time` or `sensor`.
                       groupBy:
                         minItems: 1
                         maxItems: 8
@@ -594,9 +609,10 @@ spec:
                           minLength: 1
                           maxLength: 256
                         x-kubernetes-list-type: set
-                        description: Columns that identify the source of a row, such as a sensor, or the patient in a label table.
-                          Rows with equal values form a group. Case, Unicode form and a trailing .0 make no
-                          difference. Not features unless the EdgeModel lists them.
+                        description: Columns that say whom or what a row is about, such as a machine or a patient. For images and
+                          recordings, they are columns of the table of labels. Rows with equal values form a
+                          group. The comparison ignores case, Unicode normalization and a trailing .0. The
+                          columns are inputs only if the EdgeModel lists them.
                       longForm:
                         type: object
                         properties:
@@ -611,8 +627,9 @@ spec:
                             minLength: 1
                             maxLength: 256
                           stepSeconds:
-                            description: "For tags recorded at different times: the last value of each tag within a step forms one row. If
-                              unset, only values with identical timestamps form a row."
+                            description: Combines tags that are recorded at different times. Each interval of this many seconds becomes
+                              one row, with each tag's last value in the interval. If unset, only values with
+                              identical timestamps form a row.
                             type: number
                             minimum: 0
                             exclusiveMinimum: true
@@ -623,13 +640,14 @@ spec:
                           - rule: "!has(self.valueColumn) || self.tagColumn != self.valueColumn"
                             message: must differ from tagColumn
                             fieldPath: .valueColumn
-                        description: Reads files in long format, with one row per time and tag. Each tag named by the EdgeModel's
-                          inputs or the labels becomes a column. Requires time.
+                        description: "Reads files in long format, in which each row has one measurement: a time, a name (the tag) and
+                          a value. Each tag that is used as an input or a label becomes a column. Requires
+                          `time`."
                       log:
                         type: object
                         properties:
                           completeFrom:
-                            description: Time from which the log is complete. If unset, there is no such limit.
+                            description: Time from which the table lists all events. If unset, the period has no start.
                             type: string
                             maxLength: 25
                             x-kubernetes-validations:
@@ -637,10 +655,10 @@ spec:
                                 message: must be a time such as 2026-03-01T00:00:00Z
                                 messageExpression: "'\"' + self + '\": must be a time such as 2026-03-01T00:00:00Z'"
                           completeUntil:
-                            description: "Time until which the log is complete. LastRow: the time of the newest row that passes the filter
-                              in where; rows dated after the file was written do not count. FileTime: the time
-                              when the newest file was written, which copying the file may change. Default:
-                              LastRow."
+                            description: "Time until which the table lists all events. LastRow means the time of the newest row that
+                              `where` keeps, ignoring rows that are dated after the file was written. FileTime
+                              means the modification time of the newest file. Copying a file may change its
+                              modification time. Default: LastRow."
                             type: string
                             maxLength: 25
                             x-kubernetes-validations:
@@ -648,17 +666,17 @@ spec:
                                 message: must be LastRow, FileTime or a time such as 2026-03-01T00:00:00Z
                                 messageExpression: "'\"' + self + '\": must be LastRow, FileTime or a time such as 2026-03-01T00:00:00Z'"
                           lagSeconds:
-                            description: "How late a row may be entered. This is subtracted from completeUntil. Default: 0."
+                            description: "Longest delay until an event is entered. It is subtracted from completeUntil. Default: 0."
                             type: integer
                             minimum: 0
                             maximum: 31536000
-                        description: "For a table from which an EdgeModel's outputs.later takes labels: the period that it covers. A
-                          sample is skipped unless the log covers all of the later.withinSeconds that follow
-                          it."
+                        description: Says for which period this table lists all events. It applies if an EdgeModel's outputs[].later
+                          takes its labels from the table. A sample is used only if this period includes the
+                          whole later.withinSeconds after the sample.
                       columns:
-                        description: Rules for reading single columns, like those for a sensor's properties. In a listed column, a
-                          missing value does not fail the node, and the words on, off, yes and no are read as
-                          numbers.
+                        description: Rules for cleaning and converting individual columns. Listing a column also has two effects. A
+                          missing value in it does not make the node reject the table. The words on and yes
+                          are read as 1, and off and no as 0.
                         minItems: 1
                         maxItems: 256
                         type: array
@@ -669,15 +687,15 @@ spec:
                               type: string
                               minLength: 1
                               maxLength: 256
-                              description: A column or tag, spelled as in the EdgeModel. The entry "*" has the defaults for all inputs and
-                                labels.
+                              description: Name of a column, or of a tag with longForm, spelled as in the EdgeModel. An entry named "*" sets
+                                defaults for all inputs and labels.
                             unit:
                               description: Text that follows each number, such as °C or %.
                               type: string
                               minLength: 1
                               maxLength: 32
                             values:
-                              description: Cells that are read as other values. All other cells are read as they are.
+                              description: Replaces certain cell contents with other values. Unlisted contents stay as they are.
                               minItems: 1
                               maxItems: 256
                               type: array
@@ -687,11 +705,11 @@ spec:
                                   text:
                                     type: string
                                     maxLength: 256
-                                    description: The cell, in quotes. Case and a trailing .0 make no difference.
+                                    description: The text to replace, in quotes. Case and a trailing .0 are ignored.
                                   value:
                                     x-kubernetes-int-or-string: true
                                     maxLength: 256
-                                    description: The class, category or number that is read instead. Quote decimals, yes and no.
+                                    description: The class, category or number to use instead. Put decimals, yes and no in quotes.
                                 required:
                                   - text
                                   - value
@@ -699,14 +717,15 @@ spec:
                               x-kubernetes-list-map-keys:
                                 - text
                             scale:
-                              description: "Factor that converts a number to the unit of the other nodes. Agents do not apply it, so clients
-                                must send converted values. Default: 1."
+                              description: "Factor by which each number is multiplied, such as to convert it to the unit that other nodes
+                                use. Agents do not apply it to inference requests, so clients must send
+                                converted values. Default: 1."
                               type: number
                             offset:
                               description: "Added after scaling. Default: 0."
                               type: number
                             validRange:
-                              description: A reading outside this range is missing. The range applies before any scale.
+                              description: A reading outside this range counts as missing. It is checked before `scale` applies.
                               type: object
                               properties:
                                 minimum:
@@ -720,32 +739,35 @@ spec:
                                   message: must not be greater than maximum
                                   fieldPath: .minimum
                             whenMissing:
-                              description: "What happens after a bad reading. Skip: the last good value is no longer carried forward, and a
-                                sample without a value is skipped unless the EdgeModel's field missing fills
-                                it. Hold: the last good value is still carried forward, up to
-                                carryForwardSeconds. Default: Skip."
+                              description: "Whether the last good value is still reused after a bad reading, such as one outside validRange.
+                                Hold: the value is reused for up to carryForwardSeconds. Skip: the value is
+                                not reused. A sample that then lacks the value is skipped, unless the
+                                EdgeModel's `missing` imputes one. Default: Skip."
                               type: string
                               enum:
                                 - Skip
                                 - Hold
                             whenUnknown:
-                              description: "For a value that is not among the EdgeModel's categories or classes. Refuse: the node does not
-                                train. Missing: the value is missing, so NoCategory fills it or its sample is
-                                skipped. Default: Refuse."
+                              description: "What happens to a value that is not among the EdgeModel's categories or classes. Refuse: the
+                                node does not train. Missing: the value counts as missing. Its sample is then
+                                skipped, unless the EdgeModel's column sets missing.type to NoCategory.
+                                Default: Refuse."
                               type: string
                               enum:
                                 - Refuse
                                 - Missing
                             carryForwardSeconds:
-                              description: "For values written only on change: a row without the value reuses its group's last one, up to
-                                this age. With aggregate Count, a group that has no readings gets counts of 0
-                                for at most this long. Requires time."
+                              description: "How long the last value is reused, for a value that is written only when it changes. A row
+                                without the value gets its group's last value, if that is at most this many
+                                seconds old. With `aggregate: Count`, steps without readings get a count of 0
+                                for at most this long. Requires `time`."
                               type: integer
                               minimum: 1
                               maximum: 31536000
                             aggregate:
-                              description: "How the values within a step are combined. Default: Mean, but Last for categories, classes,
-                                labels with ignore, and longForm.stepSeconds."
+                              description: How the values within one stepSeconds interval are combined. The default is Last for categories,
+                                classes and labels that set `ignore`, and for all columns if
+                                longForm.stepSeconds is set. Otherwise it is Mean.
                               type: string
                               enum:
                                 - Mean
@@ -767,16 +789,16 @@ spec:
                         x-kubernetes-list-map-keys:
                           - name
                       stepSeconds:
-                        description: Reduces each group's rows to one per step, as a sensor does. Steps are counted from midnight UTC
-                          of 1970-01-01. Requires time.
+                        description: Divides time into steps of this many seconds, and combines each group's rows within a step into
+                          one row. Steps are counted from midnight UTC of 1970-01-01. Requires `time`.
                         type: number
                         minimum: 0
                         exclusiveMinimum: true
                         maximum: 31622400
                       fillSteps:
-                        description: "If true, a step or timestamp without any valid reading still gets a row, with carried-forward
-                          values and counts of 0. Set false to get the same rows as from a sensor. Default:
-                          true."
+                        description: "If true, a step or timestamp that has no valid reading still gets a row. The row has the values
+                          that carryForwardSeconds reuses, and 0 in columns with `aggregate: Count`. A sensor
+                          stores no such rows, so set false to match a sensor's data. Default: true."
                         type: boolean
                       reread:
                         description: "Never: a pod reads the data once, when it first trains. EachRound: it rereads the data before
@@ -786,8 +808,8 @@ spec:
                           - Never
                           - EachRound
                       minCellCount:
-                        description: "Statistics tasks suppress the bins, categories and groups that have fewer rows than this on a
-                          node. A campaign can raise this floor but not lower it. Default: 10."
+                        description: "In a Statistics task, a node does not report a bin, category or group that has fewer rows than
+                          this. A campaign can raise this minimum but not lower it. Default: 10."
                         type: integer
                         minimum: 1
                         maximum: 1000000
@@ -991,14 +1013,15 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 256
-                            description: "Topic filter; + and # are wildcards. {device} captures the device name, and {property} the
-                              property of a single-value message. With format JPEG, {label} captures the class
-                              of a frame. {node} expands to the node name, so nodes that share a broker each
-                              get their own devices. A $share/GROUP/ prefix creates a shared subscription."
+                            description: "Topic filter, in which + and # are wildcards. The topic level that you write as {device} gives
+                              the device's name. For a message with a single value, {property} gives the
+                              property's name. With format JPEG, {label} gives the frame's class. {node}
+                              expands to the node's name, so that nodes that share a broker each get their own
+                              devices. The prefix $share/GROUP/ creates a shared subscription."
                           clientId:
-                            description: MQTT client ID; {node} expands to the node name. A broker allows one connection per ID, so each
-                              sensor on each node needs its own; actuators can share one. If unset, generated
-                              from the node, DeviceProfile and connection.
+                            description: MQTT client ID. {node} expands to the node name. A broker allows one connection per ID, so each
+                              sensor on each node needs its own ID. Actuators can share an ID. If unset, the
+                              ID is derived from the node, the DeviceProfile and the connection.
                             type: string
                             maxLength: 128
                             x-kubernetes-validations:
@@ -1006,9 +1029,10 @@ spec:
                                 message: "must be letters, digits, - _ . : @ / and {node}"
                                 messageExpression: "'\"' + self + '\": must be letters, digits, - _ . : @ / and {node}'"
                           sessionExpirySeconds:
-                            description: How long the broker queues QoS 1 messages while the collector is disconnected. Defaults to 3600,
-                              or 0 if the broker rejects persistent sessions. With 0 the collector uses a
-                              clean session and QoS 0. With MQTT 3.1.1 the broker's own expiry applies.
+                            description: How long the broker queues QoS 1 messages while the collector is disconnected. The default is
+                              3600, or 0 if the broker rejects persistent sessions. With 0, the collector uses
+                              a clean session and QoS 0. An MQTT 3.1.1 broker uses its own expiry time
+                              instead.
                             type: integer
                             minimum: 0
                             maximum: 2592000
@@ -1025,9 +1049,9 @@ spec:
                                 description: Name of the Secret.
                             required:
                               - name
-                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and
-                              cameras, tls.crt and tls.key. Mounted only into collectors, which reconnect when
-                              it changes.
+                            description: Secret with the credentials, in the DeviceProfile's namespace. It may have the keys username,
+                              password and ca.crt. For MQTT and cameras, it may also have tls.crt and tls.key.
+                              Only collectors mount it, and they reconnect when it changes.
                         required:
                           - address
                           - topic
@@ -1077,9 +1101,9 @@ spec:
                             description: "Address of the server. Default port: 4840."
                           security:
                             default: SignAndEncrypt
-                            description: "Security mode. With Sign, traffic can be read in transit; with None, also modified. The policy
-                              is Basic256Sha256, Aes256_Sha256_RsaPss or Aes128_Sha256_RsaOaep, whichever the
-                              server offers. Default: SignAndEncrypt."
+                            description: "Security mode. With Sign, others on the network can read the traffic. With None, they can also
+                              modify it. The security policy is Basic256Sha256, Aes256_Sha256_RsaPss or
+                              Aes128_Sha256_RsaOaep, whichever the server offers. Default: SignAndEncrypt."
                             type: string
                             enum:
                               - SignAndEncrypt
@@ -1098,13 +1122,13 @@ spec:
                                 description: Name of the Secret.
                             required:
                               - name
-                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and
-                              cameras, tls.crt and tls.key. Mounted only into collectors, which reconnect when
-                              it changes.
+                            description: Secret with the credentials, in the DeviceProfile's namespace. It may have the keys username,
+                              password and ca.crt. For MQTT and cameras, it may also have tls.crt and tls.key.
+                              Only collectors mount it, and they reconnect when it changes.
                         required:
                           - address
-                        description: Reads from a PLC or other OPC UA server. The field of each property is a node ID, such as
-                          ns=2;s=Speed or nsu=urn:press;s=Speed.
+                        description: Reads from a PLC or other OPC UA server. Set each property's `field` to an OPC UA node ID, such
+                          as ns=2;s=Speed or nsu=urn:press;s=Speed.
                       camera:
                         type: object
                         properties:
@@ -1112,9 +1136,9 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 512
-                            description: HTTP or HTTPS URL of a JPEG snapshot or an MJPEG stream; the response tells which. {node} expands
-                              to the node name. In the path and query, {username} and {password} expand to the
-                              keys of the Secret.
+                            description: HTTP or HTTPS URL of a JPEG snapshot or an MJPEG stream. The collector detects which of the two
+                              it is. {node} expands to the node name. In the path and query, {username} and
+                              {password} expand to the values in the Secret of secretRef.
                           timeoutSeconds:
                             description: "Time allowed for a snapshot, or between two frames of a stream. Default: 10."
                             type: integer
@@ -1133,9 +1157,9 @@ spec:
                                 description: Name of the Secret.
                             required:
                               - name
-                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and
-                              cameras, tls.crt and tls.key. Mounted only into collectors, which reconnect when
-                              it changes.
+                            description: Secret with the credentials, in the DeviceProfile's namespace. It may have the keys username,
+                              password and ca.crt. For MQTT and cameras, it may also have tls.crt and tls.key.
+                              Only collectors mount it, and they reconnect when it changes.
                         required:
                           - address
                         x-kubernetes-validations:
@@ -1154,8 +1178,8 @@ spec:
                           - rule: has(self.secretRef) || !(self.address.contains('{username}') || self.address.contains('{password}'))
                             message: "{username} and {password} require secretRef"
                             fieldPath: .address
-                        description: Reads JPEG frames from a camera over HTTP, with Basic or Digest authentication if it asks.
-                          Follows up to three redirects on the same origin.
+                        description: Reads JPEG frames from a camera over HTTP. The collector uses Basic or Digest authentication if
+                          the camera asks for it, and follows up to three redirects on the same origin.
                       frames:
                         type: object
                         properties:
@@ -1167,8 +1191,8 @@ spec:
                             exclusiveMinimum: true
                             maximum: 30
                           storeEverySeconds:
-                            description: Stores one frame per camera in this time. Actuators still get every frame. If unset, all frames
-                              are stored.
+                            description: Stores only one frame per camera in each interval of this many seconds. Actuators still get every
+                              frame. If unset, all frames are stored.
                             type: integer
                             minimum: 1
                             maximum: 86400
@@ -1180,15 +1204,16 @@ spec:
                             maximum: 86400
                         description: Rates and checks for the frames of a camera, or of mqtt with format JPEG.
                       device:
-                        description: Message field with the device name; for OPC UA and cameras, the name itself. Defaults to {device}
-                          in the topic, or else the node.
+                        description: The field of a message that has the device's name. For OPC UA and cameras, give the device's name
+                          itself. If unset, the name comes from {device} in the topic, or else is the node's
+                          name.
                         type: string
                         minLength: 1
                         maxLength: 256
                       timestamp:
-                        description: "Message field with the time: RFC 3339, or Unix time in seconds, milliseconds, microseconds or
-                          nanoseconds. Defaults to the SenML, Influx or Sparkplug B time, or else the arrival
-                          time."
+                        description: The field of a message that has the reading's time, as RFC 3339 or as Unix time in seconds,
+                          milliseconds, microseconds or nanoseconds. If unset, SenML, Influx and Sparkplug B
+                          messages supply their own time. A reading without a time gets its arrival time.
                         type: string
                         minLength: 1
                         maxLength: 256
@@ -1201,7 +1226,7 @@ spec:
                             message: must be an IANA time zone name, such as Europe/Berlin
                             messageExpression: "'\"' + self + '\": must be an IANA time zone name, such as Europe/Berlin'"
                       format:
-                        description: Payload format; JSON includes single values. If unset, detected per message, except JPEG.
+                        description: Message format. JSON includes single values. If unset, any format but JPEG is detected.
                         type: string
                         enum:
                           - JSON
@@ -1210,10 +1235,11 @@ spec:
                           - SparkplugB
                           - JPEG
                       batch:
-                        description: Field of a JSON message that holds a list of readings. A top-level list and Telegraf's field
-                          metrics are detected without this setting. Set it to a single dot to force each
-                          entry of a top-level list to be a separate reading. If an entry lacks device or
-                          timestamp, they are read from the enclosing message.
+                        description: The field of a JSON message that holds a list of readings. You usually need not set it if the
+                          whole message is a list, or if the list is in Telegraf's field `metrics`. If the
+                          whole message is a list that is mistaken for one reading, set "." to make each entry
+                          a reading. An entry without a device name or a time takes it from the enclosing
+                          message.
                         type: string
                         minLength: 1
                         maxLength: 256
@@ -1224,11 +1250,12 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 256
-                            description: Name of the quality flag beside each property's field, such as q. If no such field is there, this
-                              is the flag's path in the message.
+                            description: Name of the quality flag, such as q. The collector first looks for the flag in the object that
+                              holds the property's value. If the flag is not there, the collector reads this
+                              name as a path in the message.
                           good:
                             x-kubernetes-list-type: set
-                            description: 'Flags of a good value, in any case. Default: "true", "1", "192" and Good.'
+                            description: 'Flags that mark a value as good, ignoring case. Default: "true", "1", "192" and Good.'
                             minItems: 1
                             maxItems: 16
                             type: array
@@ -1241,8 +1268,8 @@ spec:
                         description: "For JSON and Influx messages: drops a value whose quality flag is not good. A value without a
                           flag is kept."
                       requestRebirth:
-                        description: "Sparkplug B: whether to send Node Control/Rebirth to an edge node whose birth was missed.
-                          Defaults to true."
+                        description: "For Sparkplug B: whether the collector sends Node Control/Rebirth to a publisher whose birth
+                          message it has missed. Defaults to true."
                         type: boolean
                       stepSeconds:
                         description: Aggregates readings into one row per device and fixed interval. If unset, one row per message.
@@ -1253,8 +1280,9 @@ spec:
                         x-kubernetes-list-type: map
                         x-kubernetes-list-map-keys:
                           - name
-                        description: "Columns of a row: numbers or numeric strings; true and ON are 1. Required, except for the frames
-                          of a camera."
+                        description: The values to read from each message, which become the columns of a row. A value must be a number
+                          or a numeric string; true and ON are read as 1. Required unless the sensor reads
+                          camera frames.
                         minItems: 1
                         maxItems: 256
                         type: array
@@ -1270,8 +1298,10 @@ spec:
                                   messageExpression: "'\"' + self + '\": must be a name without quotes or control characters'"
                               description: Column name that EdgeModels refer to.
                             field:
-                              description: "Path of the message field, such as payload.speed, values.0 or readings[name=speed].value. SenML,
-                                Sparkplug B: record or metric name. OPC UA: node ID. Defaults to name."
+                              description: Where the value is. For JSON, give a path such as payload.speed, values.0 or
+                                readings[name=speed].value. For SenML and Sparkplug B, give the name of the
+                                record or metric. For OPC UA, give the node ID. Defaults to the property's
+                                `name`.
                               type: string
                               minLength: 1
                               maxLength: 256
@@ -1284,8 +1314,8 @@ spec:
                               x-kubernetes-list-type: map
                               x-kubernetes-list-map-keys:
                                 - text
-                              description: Maps strings such as heat and cool to numbers, before scale. on, off, true, false, yes and no
-                                need no entry.
+                              description: Maps strings such as heat and cool to numbers, before `scale` applies. The words on, off, true,
+                                false, yes and no need no entry.
                               minItems: 1
                               maxItems: 64
                               type: array
@@ -1328,13 +1358,14 @@ spec:
                               minimum: -1000000000000000
                               maximum: 1000000000000000
                             default:
-                              description: Used when no message of the row has the value. If unset, the value is missing.
+                              description: The value to store if a row gets no reading of this property. If unset, the value is missing.
                               type: number
                               minimum: -1000000000000000
                               maximum: 1000000000000000
                             carryForwardSeconds:
-                              description: "For values sent only on change: a row without the value reuses the device's last one, up to this
-                                age. Takes precedence over default."
+                              description: How long the last value is reused, for a value that is sent only when it changes. A row without
+                                the value gets the device's last value, if that is at most this many seconds
+                                old. A reused value takes precedence over the property's `default`.
                               type: integer
                               minimum: 1
                               maximum: 31536000
@@ -1355,7 +1386,7 @@ spec:
                                 - Last
                                 - Count
                             validRange:
-                              description: A reading outside this range is missing. The range applies before any scale.
+                              description: A reading outside this range counts as missing. It is checked before `scale` applies.
                               type: object
                               properties:
                                 minimum:
@@ -1369,10 +1400,10 @@ spec:
                                   message: must not be greater than maximum
                                   fieldPath: .minimum
                             whenMissing:
-                              description: "What happens after a bad reading. Skip: the last good value is no longer carried forward, and a
-                                sample without a value is skipped unless the EdgeModel's field missing fills
-                                it. Hold: the last good value is still carried forward, up to
-                                carryForwardSeconds. Default: Skip."
+                              description: "Whether the last good value is still reused after a bad reading, such as one outside validRange.
+                                Hold: the value is reused for up to carryForwardSeconds. Skip: the value is
+                                not reused. A sample that then lacks the value is skipped, unless the
+                                EdgeModel's `missing` imputes one. Default: Skip."
                               type: string
                               enum:
                                 - Skip
@@ -1402,7 +1433,7 @@ spec:
                               fieldPath: .name
                       retentionSeconds:
                         default: 2592000
-                        description: "Older rows or frames are deleted. Default: 30 days. Default: 2592000."
+                        description: "How long rows or frames are kept. Default: 30 days. Default: 2592000."
                         type: integer
                         minimum: 60
                         maximum: 315360000
@@ -1491,7 +1522,7 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
-                  description: Devices that the nodes control with predictions on the latest readings.
+                  description: Commands that nodes send to devices, based on predictions for the latest readings.
                   maxItems: 16
                   type: array
                   items:
@@ -1528,9 +1559,9 @@ spec:
                                 message: "must be a topic without + and #"
                             description: Topic to publish to. {device} and {node} expand to the device and node names.
                           clientId:
-                            description: MQTT client ID; {node} expands to the node name. A broker allows one connection per ID, so each
-                              sensor on each node needs its own; actuators can share one. If unset, generated
-                              from the node, DeviceProfile and connection.
+                            description: MQTT client ID. {node} expands to the node name. A broker allows one connection per ID, so each
+                              sensor on each node needs its own ID. Actuators can share an ID. If unset, the
+                              ID is derived from the node, the DeviceProfile and the connection.
                             type: string
                             maxLength: 128
                             x-kubernetes-validations:
@@ -1550,9 +1581,9 @@ spec:
                                 description: Name of the Secret.
                             required:
                               - name
-                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and
-                              cameras, tls.crt and tls.key. Mounted only into collectors, which reconnect when
-                              it changes.
+                            description: Secret with the credentials, in the DeviceProfile's namespace. It may have the keys username,
+                              password and ca.crt. For MQTT and cameras, it may also have tls.crt and tls.key.
+                              Only collectors mount it, and they reconnect when it changes.
                         required:
                           - address
                           - topic
@@ -1590,9 +1621,9 @@ spec:
                             description: "Address of the server. Default port: 4840."
                           security:
                             default: SignAndEncrypt
-                            description: "Security mode. With Sign, traffic can be read in transit; with None, also modified. The policy
-                              is Basic256Sha256, Aes256_Sha256_RsaPss or Aes128_Sha256_RsaOaep, whichever the
-                              server offers. Default: SignAndEncrypt."
+                            description: "Security mode. With Sign, others on the network can read the traffic. With None, they can also
+                              modify it. The security policy is Basic256Sha256, Aes256_Sha256_RsaPss or
+                              Aes128_Sha256_RsaOaep, whichever the server offers. Default: SignAndEncrypt."
                             type: string
                             enum:
                               - SignAndEncrypt
@@ -1611,9 +1642,9 @@ spec:
                                 description: Name of the Secret.
                             required:
                               - name
-                            description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and
-                              cameras, tls.crt and tls.key. Mounted only into collectors, which reconnect when
-                              it changes.
+                            description: Secret with the credentials, in the DeviceProfile's namespace. It may have the keys username,
+                              password and ca.crt. For MQTT and cameras, it may also have tls.crt and tls.key.
+                              Only collectors mount it, and they reconnect when it changes.
                           nodeId:
                             type: string
                             maxLength: 256
@@ -1621,8 +1652,8 @@ spec:
                               - rule: self.matches(r'^(ns=[0-9]{1,5};|nsu=[^;]+;)?[isgb]=.+$')
                                 message: must be a node ID, such as ns=2;s=Speed
                                 messageExpression: "'\"' + self + '\": must be a node ID, such as ns=2;s=Speed'"
-                            description: OPC UA node to write, such as ns=2;s=Valve or nsu=urn:press;s=Valve. The payload is converted to
-                              the node's type.
+                            description: ID of the OPC UA node to write, such as ns=2;s=Valve or nsu=urn:press;s=Valve. The payload is
+                              converted to that OPC UA node's data type.
                         required:
                           - address
                           - nodeId
@@ -1634,8 +1665,8 @@ spec:
                           - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                             message: "must be a name: lower-case letters, digits, - and ."
                             messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
-                        description: EdgeModel in the same namespace, queried through the node's agent for each new row or window. It
-                          must declare inputs.
+                        description: The EdgeModel whose predictions drive the actuator. The node's agent runs it on each new row or
+                          window of rows. It must be in the same namespace and set `inputs`.
                       dataset:
                         type: string
                         maxLength: 253
@@ -1643,58 +1674,59 @@ spec:
                           - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                             message: "must be a name: lower-case letters, digits, - and ."
                             messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
-                        description: Input data set, from this profile. It must have a sensor.
+                        description: The profile's data set that feeds the model. It must set `sensor`.
                       switchOn:
                         type: object
                         properties:
                           atLeast:
-                            description: "Threshold: a class index (from 0), the value of a single-output model, or a forecast's first
-                              step."
+                            description: The device is switched on when the prediction is at least this number. The prediction is a class
+                              index (from 0), the value of a single-output model, or a forecast's first step.
                             type: number
                             minimum: -1000000000000000
                             maximum: 1000000000000000
                           class:
-                            description: "Instead of atLeast: one of the EdgeModel's classes, or normal or anomaly for a model with
-                              reconstruct."
+                            description: The predicted class that switches the device on. Name one of the EdgeModel's classes or, for an
+                              autoencoder, `normal` or `anomaly`. Set either `class` or `atLeast`.
                             type: string
                             minLength: 1
                             maxLength: 256
                           payload:
                             type: string
                             maxLength: 4096
-                            description: Payload to send. {device} becomes the device's name, which is escaped in JSON. {value} becomes
-                              the predicted number or class index, and null in failSafe.
+                            description: Payload to send. {device} becomes the device's name, escaped if the payload is JSON. {value}
+                              becomes the predicted number or class index. In failSafe, {value} becomes null.
                         required:
                           - payload
                         x-kubernetes-validations:
                           - rule: has(self.atLeast) != has(self.class)
                             message: set exactly one of atLeast and class
-                        description: Sent when the prediction reaches switchOn.atLeast, or equals switchOn.class.
+                        description: The command to send when the prediction reaches switchOn.atLeast, or is switchOn.class.
                       switchOff:
                         type: object
                         properties:
                           below:
-                            description: Threshold, as in switchOn.
+                            description: A prediction less than this number switches the device off.
                             type: number
                             minimum: -1000000000000000
                             maximum: 1000000000000000
                           class:
-                            description: "Instead of below: another class, as in switchOn."
+                            description: The predicted class that switches the device off. It must differ from switchOn.class. Set either
+                              `class` or `below`.
                             type: string
                             minLength: 1
                             maxLength: 256
                           payload:
                             type: string
                             maxLength: 4096
-                            description: Payload to send. {device} becomes the device's name, which is escaped in JSON. {value} becomes
-                              the predicted number or class index, and null in failSafe.
+                            description: Payload to send. {device} becomes the device's name, escaped if the payload is JSON. {value}
+                              becomes the predicted number or class index. In failSafe, {value} becomes null.
                         required:
                           - payload
                         x-kubernetes-validations:
                           - rule: has(self.below) != has(self.class)
                             message: set exactly one of below and class
-                        description: Sent when the prediction is less than switchOff.below, or equals switchOff.class. Between the
-                          thresholds, and for other classes, the state is kept.
+                        description: The command to send when the prediction is less than switchOff.below, or is switchOff.class. If a
+                          prediction triggers neither switchOn nor switchOff, the device keeps its state.
                       setPoint:
                         type: object
                         properties:
@@ -1709,7 +1741,8 @@ spec:
                             minimum: -1000000000000000
                             maximum: 1000000000000000
                           payload:
-                            description: "Payload with {value} and {device}, as in switchOn. Default: {value}."
+                            description: "Payload to send. {value} becomes the prediction and {device} the device's name. Default:
+                              {value}."
                             type: string
                             maxLength: 4096
                         x-kubernetes-validations:
@@ -1721,13 +1754,14 @@ spec:
                             fieldPath: .payload
                         description: Sends the prediction as a number, such as 21.5. Requires failSafe.
                       holdSeconds:
-                        description: Minimum time between delivered state changes. Does not delay failSafe.
+                        description: Minimum time between two switches of a device. It does not delay the failSafe payload.
                         type: integer
                         minimum: 0
                         maximum: 86400
                       repeatSeconds:
-                        description: "Interval for resending the current state, set point or failSafe. 0: never. With MQTT 5, queued
-                          states expire after this time, or after 1 s with holdSeconds. Default: 30."
+                        description: "How often the actuator resends the current state, set point or failSafe payload. 0 means never.
+                          An MQTT 5 broker also discards a command that it has queued for this long, or for 1
+                          s if holdSeconds is set. Default: 30."
                         type: integer
                         minimum: 0
                         maximum: 86400
@@ -1738,16 +1772,17 @@ spec:
                             type: integer
                             minimum: 1
                             maximum: 86400
-                            description: Timeout for the next prediction.
+                            description: Seconds without a prediction until the payload is sent.
                           payload:
                             type: string
                             maxLength: 4096
-                            description: Payload to send. {device} becomes the device's name, which is escaped in JSON. {value} becomes
-                              the predicted number or class index, and null in failSafe.
+                            description: Payload to send. {device} becomes the device's name, escaped if the payload is JSON. {value}
+                              becomes the predicted number or class index. In failSafe, {value} becomes null.
                         required:
                           - afterSeconds
                           - payload
-                        description: Sent when predictions for a device time out because readings, the model or the agent are missing.
+                        description: The command that puts a device into a safe state when its predictions stop, because readings, the
+                          model or the agent are missing.
                     required:
                       - name
                       - model
@@ -1818,12 +1853,12 @@ spec:
                                   - rule: self.matches(r'^([^+#{}]|[{]node[}])+$')
                                     message: "must be a topic without +, # and placeholders other than {node}"
                                     messageExpression: "'\"' + self + '\": must be a topic without +, # and placeholders other than {node}'"
-                                description: Topic of the retained message. {node} expands to the node name; nodes that share a broker need
-                                  it.
+                                description: Topic of the retained message. {node} expands to the node name. If nodes share a broker, the
+                                  topic must contain {node}.
                               clientId:
-                                description: MQTT client ID; {node} expands to the node name. A broker allows one connection per ID, so each
-                                  sensor on each node needs its own; actuators can share one. If unset,
-                                  generated from the node, DeviceProfile and connection.
+                                description: MQTT client ID. {node} expands to the node name. A broker allows one connection per ID, so each
+                                  sensor on each node needs its own ID. Actuators can share an ID. If unset,
+                                  the ID is derived from the node, the DeviceProfile and the connection.
                                 type: string
                                 maxLength: 128
                                 x-kubernetes-validations:
@@ -1843,9 +1878,9 @@ spec:
                                     description: Name of the Secret.
                                 required:
                                   - name
-                                description: Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT and
-                                  cameras, tls.crt and tls.key. Mounted only into collectors, which reconnect
-                                  when it changes.
+                                description: Secret with the credentials, in the DeviceProfile's namespace. It may have the keys username,
+                                  password and ca.crt. For MQTT and cameras, it may also have tls.crt and
+                                  tls.key. Only collectors mount it, and they reconnect when it changes.
                             required:
                               - address
                               - topic
@@ -1871,9 +1906,10 @@ spec:
                       minimum: 1024
                       maximum: 65535
                     address:
-                      description: Address to listen on and to announce, such as the one that each node has in its device network.
-                        Requires the chart value collector.hostNetwork. If unset, nodes announce the node's
-                        address, and HTTP listens on all interfaces.
+                      description: The address on which each node offers downloads, and which it announces to devices. Use it if
+                        every node has the same address in its own device network. Requires the chart value
+                        collector.hostNetwork. If unset, each node announces its node address, and HTTP
+                        listens on all interfaces.
                       type: string
                       maxLength: 45
                       x-kubernetes-validations:
@@ -1885,8 +1921,8 @@ spec:
                   x-kubernetes-validations:
                     - rule: has(self.coapPort) || has(self.httpPort)
                       message: set coapPort, httpPort or both
-                  description: Offers the .tflite form of models to devices. Downloads are neither authenticated nor encrypted;
-                    devices verify the signature.
+                  description: Lets devices download the .tflite files of models from their node. Downloads are neither
+                    authenticated nor encrypted, so devices must verify the signature.
                 link:
                   type: object
                   properties:
@@ -1903,12 +1939,13 @@ spec:
                           message: must be one of WiFi, NBIoT, Ethernet, LTE, 5G; for another link, set only bandwidth
                           messageExpression: "'\"' + self + '\": must be one of WiFi, NBIoT, Ethernet, LTE, 5G; for another link, set
                             only bandwidth'"
-                      description: "WiFi (12500k, 10 ms of latency) and NBIoT (2500, 10 s) have a default bandwidth; Ethernet, LTE
-                        and 5G need bandwidth. ZigBee, BLE and LoRaWAN are rejected: make such devices sensors
-                        of a gateway."
+                      description: "The kind of link: WiFi, NBIoT, Ethernet, LTE or 5G. WiFi implies 12500k bytes per second and 10
+                        ms of latency, and NBIoT 2500 bytes per second and 10 s. For the others, you must set
+                        `bandwidth`. ZigBee, BLE and LoRaWAN cannot carry training and are rejected. Connect
+                        such devices as sensors of a gateway node."
                     bandwidth:
-                      description: Bandwidth in bytes per second, such as 1250k for 10 Mbit/s; in each direction unless
-                        uploadBandwidth is set. Required unless technology is WiFi or NBIoT.
+                      description: Bandwidth in bytes per second, such as 1250k for 10 Mbit/s. It applies in each direction unless
+                        uploadBandwidth is set. Required unless `technology` is WiFi or NBIoT.
                       x-kubernetes-int-or-string: true
                       pattern: ^([0-9]+|[0-9]+\.[0-9]+)(m|k|Ki|M|Mi|G|Gi|T|Ti)?$
                     uploadBandwidth:
@@ -1916,9 +1953,9 @@ spec:
                       x-kubernetes-int-or-string: true
                       pattern: ^([0-9]+|[0-9]+\.[0-9]+)(m|k|Ki|M|Mi|G|Gi|T|Ti)?$
                     bytesPerDay:
-                      description: Each node's data allowance for the rounds of all campaigns and for rollouts, downloads and
-                        uploads together, such as 50M. A node is asked again only when its allowance permits.
-                        Unlimited if unset.
+                      description: Bytes that each node may download and upload per day in total, such as 50M. The rounds of all
+                        campaigns count, and so do rollouts. A round asks a node to train only if enough of
+                        this allowance is left. Rollouts never wait for it. Unlimited if unset.
                       x-kubernetes-int-or-string: true
                       pattern: ^([0-9]+|[0-9]+\.[0-9]+)(m|k|Ki|M|Mi|G|Gi|T|Ti)?$
                   x-kubernetes-validations:
@@ -2027,8 +2064,9 @@ spec:
                 droppedReadings:
                   type: integer
                   minimum: 0
-                  description: "Readings lost since the connected collectors started: invalid, late, or without space. Updated
-                    at least whenever a count doubles."
+                  description: Number of readings that were dropped because they were invalid or late, or because there was no
+                    space. Each connected collector counts from its start. The number may lag, but is updated
+                    at least whenever it doubles.
                 sensors:
                   description: Each sensor, summed over the connected collectors.
                   maxItems: 16
@@ -2055,8 +2093,9 @@ spec:
                       droppedReadings:
                         type: integer
                         minimum: 0
-                        description: "Readings lost since the connected collectors started: invalid, late, or without space. Updated
-                          at least whenever a count doubles."
+                        description: Number of readings that were dropped because they were invalid or late, or because there was no
+                          space. Each connected collector counts from its start. The number may lag, but is
+                          updated at least whenever it doubles.
                     required:
                       - name
                       - collectors
@@ -2114,7 +2153,7 @@ spec:
                       reason:
                         type: string
                         maxLength: 64
-                        description: FailSafe, a reason that the collector reports, its pod's reason, NodeNotReady or NodeUnreachable.
+                        description: FailSafe, NodeNotReady, NodeUnreachable, or a reason that the collector or its pod reports.
                       message:
                         type: string
                         maxLength: 512
@@ -2125,24 +2164,25 @@ spec:
                       - message
                 skipped:
                   maxProperties: 64
-                  description: Dropped messages, readings and values, by reason, since the connected collectors started. Updated
-                    at least whenever a count doubles.
+                  description: Dropped messages, readings and values, counted by reason. Each connected collector counts from
+                    its start. A count may lag, but is updated at least whenever it doubles.
                   type: object
                   additionalProperties:
                     type: integer
                     minimum: 0
                 guessed:
                   maxProperties: 64
-                  description: Stored but uncertain readings and values, such as carried-forward ones, by reason, since the
-                    connected collectors started. Updated at least whenever a count doubles.
+                  description: Stored but uncertain readings and values, such as carried-forward ones, counted by reason. Each
+                    connected collector counts from its start. A count may lag, but is updated at least
+                    whenever it doubles.
                   type: object
                   additionalProperties:
                     type: integer
                     minimum: 0
                 ignored:
                   maxProperties: 64
-                  description: Rows that actuators did not act on, by reason, since the connected collectors started. Updated at
-                    least whenever a count doubles.
+                  description: Rows that actuators did not act on, counted by reason. Each connected collector counts from its
+                    start. A count may lag, but is updated at least whenever it doubles.
                   type: object
                   additionalProperties:
                     type: integer
@@ -2168,8 +2208,8 @@ spec:
                       description: Nodes that should report but are not connected. Their twins are stale or missing.
                     dropped:
                       maxProperties: 64
-                      description: Updates that the hub has dropped since it started, by reason. Updated at least whenever a count
-                        doubles.
+                      description: Counts the updates of twins that the hub has dropped since it started, by reason. A count may
+                        lag, but is updated at least whenever it doubles.
                       type: object
                       additionalProperties:
                         type: integer
@@ -2179,7 +2219,7 @@ spec:
                     - stale
                     - predicted
                     - silentNodes
-                  description: Counts of the twins of all data sets that set the field report.
+                  description: Counts of twins, which hold devices' latest predictions. Covers all data sets with `report`.
                 offeredVersions:
                   description: Versions that the connected collectors announce to microcontrollers.
                   maxItems: 50

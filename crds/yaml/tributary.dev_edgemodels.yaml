@@ -265,15 +265,15 @@ spec:
                           message: "must be sha256: followed by 64 lower-case hexadecimal digits"
                           messageExpression: "'\"' + self + '\": must be sha256: followed by 64 lower-case hexadecimal digits'"
                     revision:
-                      description: Set a number that you have not used before to read the source again, after its tag has moved or
-                        its content has changed. The condition SourceCurrent reports changed content only for
-                        a ConfigMap.
+                      description: Makes the hub read the source again, such as after its tag has moved or its content has changed.
+                        Set a number that you have not used before. The hub itself notices changed content
+                        only in a ConfigMap, and reports it in the condition SourceCurrent.
                       type: integer
                       minimum: 0
                       maximum: 2147483647
                     force:
-                      description: Makes a version even if the file is already in the lineage. It does so once; change revision to
-                        repeat it.
+                      description: If true, the file becomes a new version even if it has been a version before. To repeat this,
+                        change source.revision.
                       type: boolean
                   required:
                     - storageUri
@@ -283,10 +283,11 @@ spec:
                       messageExpression: "'\"' + self.storageUri + '\": an https storageUri requires a digest, sha256:HEX of the
                         file'"
                       fieldPath: .digest
-                  description: A single ONNX file with embedded float32 parameters and standard operators only, a TensorFlow
-                    Lite file (float32 or quantized), or a safetensors file for a container trainer. The
-                    format is detected from the content. Changing the source creates the next version. If
-                    unset, the model has no version until you push a file.
+                  description: The model's file. It can be a single ONNX file, a TensorFlow Lite file (float32 or quantized) or,
+                    for a container trainer, a safetensors file. An ONNX file must contain its float32
+                    parameters and use only standard operators. The hub detects the format from the content.
+                    Changing the source creates the next version. If unset, the model has no version until you
+                    push a file.
                 promotion:
                   type: object
                   properties:
@@ -314,8 +315,8 @@ spec:
                     type: object
                     properties:
                       name:
-                        description: Name of the input in the model file. Required if there are several entries. Without it, the
-                          columns fill all of the model's inputs in order.
+                        description: Name of the input in the model file. Required if `inputs` has several entries. If the only entry
+                          has no name, its columns fill all of the model's inputs in order.
                         type: string
                         minLength: 1
                         maxLength: 256
@@ -333,8 +334,9 @@ spec:
                               maxLength: 256
                               description: Name of the column in the data. An array's name stands for all its elements.
                             size:
-                              description: Number of elements, if the column is an array. They share one scale. Required if there are
-                                several columns and any has scale, missing or categories.
+                              description: Number of elements, if the column is an array. All elements share one scale. An array needs
+                                `size` if the input has several columns and any of them sets `scale`,
+                                `missing` or `categories`.
                               type: integer
                               minimum: 1
                               maximum: 1048576
@@ -348,24 +350,25 @@ spec:
                                   description: Length of every list after padding.
                                 tooLong:
                                   default: Reject
-                                  description: "Reject: a node with a longer list does not train, and such an inference request fails. Cut: only
-                                    the start of a longer list is kept, and the cut is reported. Default:
-                                    Reject."
+                                  description: "What happens to a list that is longer than `size`. Reject: a node whose data has such a list
+                                    does not train, and an inference request with such a list fails. Cut: only
+                                    the start of the list is kept, and the cut is reported. Default: Reject."
                                   type: string
                                   enum:
                                     - Reject
                                     - Cut
                                 value:
-                                  description: "The padding token, or a category's index. Default: 0."
+                                  description: "Value to pad with: a token, or a category's index. Default: 0."
                                   type: integer
                                   minimum: -16777216
                                   maximum: 16777216
                               required:
                                 - size
-                              description: Fills up lists of different lengths at their end, in JSON lines, Parquet and Arrow files and in
-                                inference requests. If the column sets scale or missing, the padding counts as
-                                missing values and is left out of means. The model then gets the value that
-                                missing imputes, or else 0 after scaling.
+                              description: "For a column whose lists differ in length: fills each list at its end, up to a fixed size. This
+                                works in JSON lines, Parquet and Arrow files and in inference requests. If the
+                                column sets `scale` or `missing`, the added elements count as missing values
+                                and are left out of means. In their place, the model gets the value that
+                                `missing` imputes, or else a scaled value of 0."
                             categories:
                               minItems: 2
                               maxItems: 1024
@@ -375,9 +378,9 @@ spec:
                                 maxLength: 256
                               x-kubernetes-list-type: atomic
                               description: Allowed values of a categorical column. The model takes either a one-hot encoding in this order,
-                                or a single input with the 0-based index in this list, as for embeddings. Rows
-                                with other values are rejected on the node, unless the data set's columns set
-                                whenUnknown.
+                                or one number, as an embedding does. That number is the value's index in this
+                                list, from 0. A node rejects data with any other value, unless the
+                                DeviceProfile sets `whenUnknown` for the column.
                             scale:
                               type: object
                               properties:
@@ -392,7 +395,7 @@ spec:
                                     - Standard
                                     - Fixed
                                 fixed:
-                                  description: Parameters of type Fixed.
+                                  description: Settings for type Fixed.
                                   type: object
                                   properties:
                                     center:
@@ -424,10 +427,10 @@ spec:
                               properties:
                                 type:
                                   default: Refuse
-                                  description: "Refuse: a node with a missing value does not train. Mean: impute the mean over all nodes.
-                                    NoCategory: set all category inputs to 0. Fixed: impute a constant. Trees
-                                    impute no mean: each split learns where missing values go. Default:
-                                    Refuse."
+                                  description: "Refuse: a node whose data has a missing value does not train. Mean: impute the column's mean
+                                    over all nodes. NoCategory: set all of the column's one-hot inputs to 0.
+                                    Fixed: impute a constant. A tree model imputes no mean, because each split
+                                    learns which branch missing values take. Default: Refuse."
                                   type: string
                                   enum:
                                     - Refuse
@@ -435,7 +438,7 @@ spec:
                                     - NoCategory
                                     - Fixed
                                 fixed:
-                                  description: Parameters of type Fixed.
+                                  description: Settings for type Fixed.
                                   type: object
                                   properties:
                                     value:
@@ -496,9 +499,10 @@ spec:
                             description: "Layout of the input tensor. RowsFirst: [batch, rows, columns], as for recurrent networks.
                               ColumnsFirst: [batch, columns, rows], as for convolutions."
                           everySeconds:
-                            description: Stride between windows, aligned to fixed times so that windows are stable when old rows are
-                              deleted. If unset, a window starts at every row. Without a time column, rows are
-                              one second apart.
+                            description: Seconds from the start of one window to the start of the next. The starts are aligned to fixed
+                              times, so deleting old rows does not shift the windows. If unset, a window
+                              starts at every row. If the data has no time column, rows count as one second
+                              apart.
                             type: number
                             minimum: 0
                             exclusiveMinimum: true
@@ -512,8 +516,9 @@ spec:
                         required:
                           - rows
                           - order
-                        description: Builds each sample from consecutive rows of one group, in time order, as defined by the
-                          DeviceProfile's data set. If unset, each row is a sample.
+                        description: Builds each sample from consecutive rows of one group, such as the last ten readings of one
+                          machine. The DeviceProfile's data set defines the groups and the time order. If
+                          unset, each row is a sample.
                       image:
                         type: object
                         properties:
@@ -623,9 +628,10 @@ spec:
                           - sampleRate
                         description: A sample is a WAV, FLAC or MP3 recording, mixed to mono, with values from -1 to 1.
                       maskOf:
-                        description: Makes this input a mask, such as attention_mask. Name the entry of inputs whose first column is
-                          padded. The mask is 1 for that column's values and 0 for its padding. If the data
-                          has a column with this input's name, that column is used.
+                        description: Makes this input the mask of a padded input, such as attention_mask for input_ids. Set it to the
+                          name of the entry of `inputs` whose first column has `padding`. The mask is 1 for
+                          that column's real values and 0 for its padding. If the data already has a column
+                          with the mask's name, the node uses that column as the mask.
                         type: string
                         minLength: 1
                         maxLength: 256
@@ -666,9 +672,11 @@ spec:
                         has(other.window.maximumGapSeconds) && i.window.maximumGapSeconds ==
                         other.window.maximumGapSeconds : true)))"
                       message: all windows end at the same row, so they must have the same maximumGapSeconds
-                  description: "One entry per model input: columns, matched by name in any order, or an image or a recording.
-                    Next to an image or a recording, columns come from the label table. Immutable. Defaults to
-                    all columns except the labels, in file order."
+                  description: Says how the data becomes the model's inputs, with one entry per input. An entry describes
+                    columns, an image or a recording. Columns are found by name, so their order in the file
+                    does not matter. If one input is an image or a recording, the columns of the others come
+                    from the data set's table of labels. Immutable. If unset, the model takes all columns
+                    except the labels, in file order.
                 outputs:
                   minItems: 1
                   maxItems: 1
@@ -677,15 +685,16 @@ spec:
                     type: object
                     properties:
                       column:
-                        description: Label column, instead of labelColumns of the data set. It may also be an input. An array's name
-                          stands for all its elements.
+                        description: Column that has the label. It replaces the data set's labelColumns. The same column may also be
+                          an input. An array's name stands for all its elements.
                         type: string
                         minLength: 1
                         maxLength: 256
                       holds:
-                        description: "What the model's prediction holds, for losses, metrics, predict and rollout gates. Logits and
-                          Probabilities score classes or yes/no labels; Values are numbers. Default: inferred
-                          from the model's last operators, its loss and the range of its output."
+                        description: The kind of numbers that the model returns. Losses, metrics, rollout gates and the agent's output
+                          `predict` depend on it. Logits and Probabilities are scores for classes or for
+                          yes/no labels. Values are predicted quantities. If unset, it is inferred from the
+                          model's last operators, its loss and the range of its output.
                         type: string
                         enum:
                           - Logits
@@ -698,14 +707,16 @@ spec:
                         minimum: 1
                         maximum: 100000
                       steps:
-                        description: "Number of consecutive rows to forecast, starting at ahead. Default: 1."
+                        description: "Number of consecutive rows to forecast. With `ahead: 2` and `steps: 3`, the labels are 2, 3 and
+                          4 rows after the last input row. Default: 1."
                         type: integer
                         minimum: 1
                         maximum: 10000
                       classes:
-                        description: Values of the label column, or directory names of a folder of images or recordings, in class
-                          order from 0. Rows with other values are rejected on the node. If outputs[].below is
-                          set, this list names the classes that its thresholds form.
+                        description: Names of the classes, in order from class 0. They are the values of the label column or, for
+                          images and recordings, the names of directories. A node rejects rows with any other
+                          value. If `below` is set, this list instead names the classes that its thresholds
+                          form.
                         minItems: 2
                         maxItems: 1024
                         type: array
@@ -715,8 +726,8 @@ spec:
                           maxLength: 256
                         x-kubernetes-list-type: set
                       below:
-                        description: Thresholds that bin a number into classes. With [0.67, 0.4], values from 0.67 are class 0, from
-                          0.4 class 1, and the rest class 2.
+                        description: Thresholds that turn a numeric label into a class. With [0.67, 0.4], a value of at least 0.67 is
+                          class 0, a value below 0.67 is class 1, and a value below 0.4 is class 2.
                         minItems: 1
                         maxItems: 64
                         type: array
@@ -737,23 +748,24 @@ spec:
                               - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                 message: "must be a name: lower-case letters, digits, - and ."
                                 messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
-                            description: Data set in the same DeviceProfile that has the labels, such as inspection results or work
-                              orders. Both this data set and the campaign's must be a sensor, or a table that
-                              sets time and whose groupBy names the device.
+                            description: Name of the data set that has the labels, such as inspection results or work orders. It must be
+                              in the same DeviceProfile as the campaign's data set. Each of the two must be a
+                              sensor's data set, or a table with `time` and a `groupBy` that names the device.
                           withinSeconds:
                             type: integer
                             minimum: 1
                             maximum: 31536000
-                            description: The label comes from the first row for the same device within this time after the sample ends.
+                            description: How long after a sample's end its label may come. The sample gets the label of the first row that
+                              later.dataset has for the same device in this time.
                           label:
-                            description: "For a log that lists only events, such as failures: the label that each of its rows stands for.
-                              Set it instead of column."
+                            description: The label that every row of later.dataset stands for, if that data set lists only events such as
+                              failures. Set it instead of the output's `column`.
                             type: string
                             minLength: 1
                             maxLength: 256
                           otherwise:
-                            description: Label to use if no row arrives in time, written as in the column, such as "0". If unset, such
-                              samples are skipped.
+                            description: The label of a sample for which later.dataset has no row within withinSeconds. Write it like the
+                              other labels, such as "0". If unset, such samples are skipped.
                             type: string
                             minLength: 1
                             maxLength: 256
@@ -762,8 +774,8 @@ spec:
                           - withinSeconds
                         description: Takes delayed labels from another data set. Samples without a label yet are not trained on.
                       scale:
-                        description: Scaling of numeric labels; all values of a label share it. The model learns in scaled units and
-                          predicts in raw units.
+                        description: Scaling of numeric labels. If a label has several values, they share one scale. The model learns
+                          in scaled units and predicts in the original units.
                         type: object
                         properties:
                           type:
@@ -777,7 +789,7 @@ spec:
                               - Standard
                               - Fixed
                           fixed:
-                            description: Parameters of type Fixed.
+                            description: Settings for type Fixed.
                             type: object
                             properties:
                               center:
@@ -805,8 +817,8 @@ spec:
                             fieldPath: .type
                       ignore:
                         description: Label values that count in neither loss nor metrics, such as -100 for padding or 255 for
-                          unlabeled pixels. Values are ignored before the thresholds of outputs[].below apply.
-                          A sample whose labels are all ignored is skipped.
+                          unlabeled pixels. They are compared with the label before `below` turns it into a
+                          class. A sample whose labels are all ignored is skipped.
                         minItems: 1
                         maxItems: 64
                         type: array
@@ -827,21 +839,23 @@ spec:
                             description: Length of every list after padding.
                           tooLong:
                             default: Reject
-                            description: "Reject: a node with a longer list does not train, and such an inference request fails. Cut: only
-                              the start of a longer list is kept, and the cut is reported. Default: Reject."
+                            description: "What happens to a list that is longer than `size`. Reject: a node whose data has such a list
+                              does not train, and an inference request with such a list fails. Cut: only the
+                              start of the list is kept, and the cut is reported. Default: Reject."
                             type: string
                             enum:
                               - Reject
                               - Cut
                         required:
                           - size
-                        description: Pads lists of labels at their end, with a value that is listed in ignore.
+                        description: Pads each list of labels at its end, with a value that `ignore` lists.
                       reconstruct:
                         description: "Trains an autoencoder: the scaled input is the target, and no label column is read. The model
                           gains the output anomaly_score."
                         type: boolean
                       anomalyQuantile:
-                        description: "With reconstruct: the quantile of the held-out scores of all nodes above which a sample is an
+                        description: "Sets the anomaly threshold of a model with `reconstruct`. The threshold is this quantile of the
+                          anomaly scores of all nodes' held-out samples. A sample with a higher score is an
                           anomaly. Default: 0.99."
                         type: number
                         minimum: 0
@@ -910,8 +924,8 @@ spec:
                         fieldPath: .holds
                     description: Meaning of the model output.
                   x-kubernetes-list-type: atomic
-                  description: How labels are derived from the data. Immutable. Defaults to the numbers in the label columns,
-                    with classes from 0.
+                  description: Says how the data becomes labels. Immutable. If unset, the labels are the numbers in the data
+                    set's labelColumns, and classes are numbered from 0.
                 serving:
                   type: object
                   properties:
@@ -973,14 +987,16 @@ spec:
                             x-kubernetes-validations:
                               - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                                 message: operators In and NotIn require values; Exists and DoesNotExist must have none
-                      description: Nodes whose agent serves the latest version. A safetensors version is verified and stored at
-                        status.nodePath for your own server.
+                      description: Selects the nodes whose agent serves the latest version. An agent cannot run a safetensors
+                        version. It verifies the file and stores it at status.nodePath, for your own server to
+                        load.
                     includeSites:
                       description: "If true, nodeSelector also matches the Sites that allow this namespace. Default: false."
                       type: boolean
                     threads:
-                      description: Threads on which each agent computes a prediction, at most the agent's CPUs. If unset, 1. The
-                        condition ThreadsApplied shows whether it is in effect. ONNX only.
+                      description: Number of threads that an agent uses for one prediction, limited to the agent's number of CPUs.
+                        If unset, 1. The condition ThreadsApplied shows whether the setting is in effect. ONNX
+                        only.
                       type: integer
                       minimum: 1
                       maximum: 64
@@ -1001,8 +1017,8 @@ spec:
                       type: integer
                       minimum: 1
                     abort:
-                      description: Stops the rollout of a version and rolls its nodes back. It stays rejected until it is retried or
-                        pinned.
+                      description: Stops the rollout of a version, and rolls back the nodes that have it. The version stays rejected
+                        until you retry or pin it.
                       type: object
                       properties:
                         version:
@@ -1013,8 +1029,8 @@ spec:
                       required:
                         - version
                     reject:
-                      description: Versions that no node may serve. If one is stable, the fleet rolls back to the previous stable
-                        version.
+                      description: Versions that no node may serve. If you list the stable version, all nodes roll back to the
+                        previous stable version.
                       type: object
                       properties:
                         versions:
@@ -1029,8 +1045,8 @@ spec:
                       required:
                         - versions
                     retry:
-                      description: Restarts a rejected, aborted or skipped version at the first step, clearing its failures and
-                        counts.
+                      description: Rolls out a rejected, aborted or skipped version again, from the first step. Its earlier failures
+                        and gate measurements are cleared.
                       type: object
                       properties:
                         version:
@@ -1054,7 +1070,8 @@ spec:
                           maximum: 2147483647
                           description: The candidate version.
                         step:
-                          description: The step to end, from 1. If unset or the last step, the version becomes stable on all nodes.
+                          description: Number of the step to end, counted from 1. If you omit it or name the last step, the version
+                            becomes stable on all nodes.
                           type: integer
                           minimum: 1
                           maximum: 8
@@ -1069,8 +1086,9 @@ spec:
                         - nodes: 100%
                           minReadySeconds: 0
                           shadowPercent: 0
-                      description: Rollout steps. If the last step does not cover all nodes, the rest wait until `promote` or
-                        `version` names the version. The first version goes to all nodes at once.
+                      description: The steps in which a new version reaches the nodes. If the last step does not cover all nodes,
+                        the other nodes wait until you name the version in rollout.promote or rollout.version.
+                        The model's first version skips the steps.
                       minItems: 1
                       maxItems: 8
                       type: array
@@ -1082,10 +1100,11 @@ spec:
                             minimum: 1
                             maximum: 100000
                             pattern: ^([1-9][0-9]?|100)%$
-                            description: "Nodes that serve the version in this step, including earlier steps: a number, or a percentage
-                              (rounded up) of the serving nodes, or of those matching nodeSelector."
+                            description: How many nodes serve the new version in this step, including the nodes of earlier steps. Give a
+                              number or a percentage, which is rounded up. A percentage refers to all serving
+                              nodes or, if the step has a nodeSelector, to those that match it.
                           nodeSelector:
-                            description: Serving nodes eligible for this step. If unset, all.
+                            description: "Serving nodes that the step may use. Default: all."
                             type: object
                             properties:
                               matchLabels:
@@ -1151,9 +1170,9 @@ spec:
                             maximum: 2592000
                           shadowPercent:
                             default: 0
-                            description: "Percentage of requests that a node mirrors to the new version before switching. Shadow
-                              predictions are only compared with the served ones, never returned. ONNX only.
-                              Default: 0."
+                            description: "Percentage of requests that a node also runs on the new version before it switches to that
+                              version. These predictions are only compared with those of the served version,
+                              and no client gets them. ONNX only. Default: 0."
                             type: integer
                             minimum: 0
                             maximum: 100
@@ -1163,8 +1182,9 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - metric
-                      description: Checks that the version must pass in each step. A failure rolls back all nodes. Gates need an
-                        ONNX model, and block the rollout of a safetensors model.
+                      description: Checks that a new version must pass in each step. If a gate fails, all nodes roll back. Gates
+                        need an ONNX model. A safetensors model has no predictions to measure, so a gate would
+                        block its rollout.
                       maxItems: 4
                       type: array
                       items:
@@ -1177,9 +1197,10 @@ spec:
                               - latencyP95Seconds
                               - agreement
                               - accuracy
-                            description: "errorRate: share of failed requests. latencyP95Seconds: 95th percentile latency. agreement:
-                              share of predictions that match the previous version. accuracy: share of correct
-                              predictions, based on delayed labels."
+                            description: "What the gate measures. errorRate: the share of requests that fail. latencyP95Seconds: the 95th
+                              percentile of the latency. agreement: the share of predictions that match those
+                              of the previous version. accuracy: the share of predictions that are correct,
+                              according to the labels that clients send as feedback."
                           atMost:
                             description: Upper limit of errorRate (a share such as 0.01) or latencyP95Seconds.
                             type: number
@@ -1194,7 +1215,7 @@ spec:
                             maximum: 1
                             exclusiveMaximum: true
                           worseByAtMost:
-                            description: Allowed regression of errorRate or accuracy from the previous version, as a share.
+                            description: How far errorRate may rise, or accuracy fall, from the stable version, such as 0.01.
                             type: number
                             minimum: 0
                             exclusiveMinimum: true
@@ -1231,27 +1252,28 @@ spec:
                             fieldPath: .atMost
                     maxFailedNodes:
                       default: 0
-                      description: "Failed nodes tolerated in a step before all nodes roll back: a number, or a percentage (rounded
-                        down) of the target nodes. A node fails if it cannot load or serve the version, or
-                        performs worse than the gates allow. A step also tolerates this many nodes that
-                        disconnect soon after they receive the version. Default: 0."
+                      description: "How many nodes may fail in a step. If more fail, all nodes roll back. Give a number, or a
+                        percentage (rounded down) of the step's nodes. A node fails if it cannot load or serve
+                        the version, or performs worse than the gates allow. A step also continues if at most
+                        this many nodes disconnect soon after they receive the version. Default: 0."
                       x-kubernetes-int-or-string: true
                       minimum: 0
                       maximum: 100000
                       pattern: ^([0-9]|[1-9][0-9]|100)%$
                     concurrency:
                       default: 100%
-                      description: "Maximum nodes downloading the version at once: a number, or a percentage (rounded up) of the
-                        target nodes. Default: 100%."
+                      description: "How many nodes may download a version at the same time. Give a number, or a percentage (rounded
+                        up) of the step's nodes. For the stable version, a percentage refers to all serving
+                        nodes. Default: 100%."
                       x-kubernetes-int-or-string: true
                       minimum: 1
                       maximum: 100000
                       pattern: ^([1-9][0-9]?|100)%$
                     progressDeadlineSeconds:
                       default: 86400
-                      description: "Seconds until an unfinished step is reported as stalled. A stalled step still continues if
-                        results arrive. Pauses, windows, confirmations, soak times and outages of the hub do
-                        not count. Default: 86400."
+                      description: "Seconds after which an unfinished step is reported as stalled. The step still continues if the
+                        cause goes away. Time spent waiting does not count if the reason is a pause, a closed
+                        window, a confirmation, minReadySeconds or an outage of the hub. Default: 86400."
                       type: integer
                       minimum: 1
                       maximum: 31536000
@@ -1295,11 +1317,13 @@ spec:
                           - durationSeconds
                     requireConfirmation:
                       default: false
-                      description: "If true, each node switches only after local confirmation. Default: false."
+                      description: "If true, a node switches versions only after someone confirms the switch on that node. Default:
+                        false."
                       type: boolean
                     includeSites:
-                      description: "If true, serving Sites take part in the steps, and their reports can reject a version for all
-                        nodes. Otherwise they get a version once it is stable. Default: false."
+                      description: "If true, the Sites that serve the model take part in the steps. A failure at a site can then
+                        roll the version back on all nodes. If false, sites get a version once it is stable.
+                        Default: false."
                       type: boolean
                   x-kubernetes-validations:
                     - rule: "!has(self.version) || !has(self.abort) || self.abort.version != self.version"
@@ -1319,8 +1343,9 @@ spec:
                   type: object
                   properties:
                     metric:
-                      description: "The metric that is compared. Campaigns must compute it. Default: the first that they compute of
-                        meanIoU, accuracy, r2, meanSquaredError and loss."
+                      description: The metric by which the quantized file is compared with the float32 model. The model's campaigns
+                        must compute this metric. By default, it is the first available one of meanIoU,
+                        accuracy, r2, meanSquaredError and loss.
                       type: string
                       enum:
                         - loss
@@ -1336,20 +1361,21 @@ spec:
                         - rootMeanSquaredError
                         - r2
                     worseByAtMost:
-                      description: "How much worse than float32 the quantized form may be. For a score such as accuracy, this is a
-                        difference (default: 0.02). For an error or the loss, it is a share of the float32
-                        value (default: 0.1)."
+                      description: "How much worse than the float32 model the quantized file may be. A score such as accuracy may be
+                        lower by this amount (default: 0.02). An error or the loss may be higher by this share
+                        of the float32 value (default: 0.1, which is 10 %)."
                       type: number
                       minimum: 0
                       maximum: 1
                       exclusiveMaximum: true
                     offerUnevaluated:
-                      description: "If true, devices also get quantized forms that no node has evaluated. Nodes evaluate none if the
-                        campaign has privacy or a container trainer. Default: false."
+                      description: "If true, devices also get quantized files that no node has evaluated. Nodes do not evaluate the
+                        quantized file if the campaign has `privacy` or a container trainer. Default: false."
                       type: boolean
-                  description: "For a quantized .tflite source: the check that a trained version's quantized file (its form)
-                    must pass before devices get it. If it fails, devices get the last good form. A change
-                    applies only to later versions."
+                  description: Limits how much worse quantization may make a trained version. It applies only if the source is a
+                    quantized .tflite file. The hub compares each trained version's quantized file with its
+                    float32 model. If the quantized file is too much worse, devices get the last good file
+                    instead. Changing these settings affects only later versions.
                 retraining:
                   type: object
                   properties:
@@ -1366,11 +1392,12 @@ spec:
                           description: Name of the FederatedRound.
                       required:
                         - name
-                      description: The campaign to copy, in the same namespace. It must train this EdgeModel. Copies use its current
-                        spec and are never suspended.
+                      description: The FederatedRound that the operator copies for each retraining. It must be in the same namespace
+                        and train this EdgeModel. A copy gets the FederatedRound's current spec, but is not
+                        suspended even if the original is.
                     schedule:
-                      description: "When to start a copy, in CronJob syntax: five fields, or a descriptor such as @daily. A run is
-                        skipped while another campaign of the model is unfinished."
+                      description: "When to start a retraining, in CronJob syntax: five fields, or a descriptor such as @daily. The
+                        retraining is skipped if another campaign of the model is unfinished at that time."
                       type: string
                       maxLength: 100
                       x-kubernetes-validations:
@@ -1392,24 +1419,27 @@ spec:
                           message: must be an IANA time zone name, such as Europe/Berlin
                           messageExpression: "'\"' + self + '\": must be an IANA time zone name, such as Europe/Berlin'"
                     drift:
-                      description: Starts a copy when predictions drift, at most once per period. ONNX only.
+                      description: Retrains when predictions drift, at most once per periodSeconds. ONNX only.
                       type: object
                       properties:
                         nodesPercent:
                           type: integer
                           minimum: 1
                           maximum: 100
-                          description: Percentage of serving nodes that must have drifted. A node has drifted if its predictions differ
-                            from those in the version's first period.
+                          description: Percentage of the serving nodes that must have drifted for a retraining to start. A node has
+                            drifted if its recent predictions are distributed differently than in its first
+                            period with the version.
                         periodSeconds:
-                          description: "Length of the periods that are compared. A period lasts longer until it has 1,000 predictions on
-                            the node. A change starts a new first period. Default: 86400."
+                          description: "Length of a period. Each node compares the predictions of its latest period with those of its
+                            first period. A period is extended until the node has made 1,000 predictions in
+                            it. If you change the length, nodes start a new first period. Default: 86400."
                           type: integer
                           minimum: 60
                           maximum: 2678400
                         limit:
-                          description: "Population stability index above which a node has drifted. Chance alone reaches up to 0.05, and
-                            more if consecutive predictions are alike. Default: 0.2."
+                          description: "A node has drifted if its population stability index exceeds this limit. The index measures how
+                            much two distributions of predictions differ. Without any drift, it can reach 0.05
+                            by chance, or more if consecutive predictions are alike. Default: 0.2."
                           type: number
                           minimum: 0
                           exclusiveMinimum: true
@@ -1448,13 +1478,15 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - storageUri
-                  description: Destinations to which each version and its signature are exported after rollout, with a signed
-                    pointer to the current version.
+                  description: Registries or buckets to which the hub exports each version and its signature, once the version
+                    is rolled out. The hub also writes a signed pointer there, which names the current
+                    version.
                 recovery:
                   type: object
                   properties:
                     adopt:
-                      description: UID of an earlier EdgeModel with this name, whose versions are adopted from the hub or the nodes.
+                      description: UID of an earlier EdgeModel with the same name. This EdgeModel takes over the earlier one's
+                        versions, from the hub or from the nodes.
                       type: string
                       maxLength: 64
                       x-kubernetes-validations:
@@ -1462,7 +1494,8 @@ spec:
                           message: must be the UID shown in the Stalled condition
                           messageExpression: "'\"' + self + '\": must be the UID shown in the Stalled condition'"
                     discard:
-                      description: UID of an earlier EdgeModel with this name, whose versions are deleted. Numbering restarts at 1.
+                      description: UID of an earlier EdgeModel with the same name. Its versions are deleted, and version numbers
+                        start again at 1.
                       type: string
                       maxLength: 64
                       x-kubernetes-validations:
@@ -1471,8 +1504,8 @@ spec:
                           messageExpression: "'\"' + self + '\": must be the UID shown in the Stalled condition'"
                     skipVersions:
                       x-kubernetes-list-type: set
-                      description: Lost versions that the hub should stop waiting for. Nodes roll back to the newest remaining
-                        version.
+                      description: Versions that the hub has lost and should stop trying to recover. Nodes roll back to the newest
+                        remaining version.
                       maxItems: 100
                       type: array
                       items:
@@ -1483,8 +1516,8 @@ spec:
                     - rule: "!has(self.adopt) || !has(self.discard) || self.adopt != self.discard"
                       message: "adopt and discard name the same UID: remove one"
                       fieldPath: .discard
-                  description: Resolves `HubDataLost` and `AdoptionRequired`. Each field names the UID or the versions that it
-                    applies to, so it is safe to leave in Git.
+                  description: Your decisions for an EdgeModel that reports `HubDataLost` or `AdoptionRequired`. Each field
+                    affects only the UID or the versions that it names, so you can leave it in Git.
                 revisionHistoryLimit:
                   description: Number of versions to keep besides the latest. The hub deletes the files of older ones, unless a
                     node, a pin, a rollback, a campaign or an export needs them. If unset, all are kept.
@@ -1524,17 +1557,17 @@ spec:
                   type: string
                   maxLength: 120
                 latestVersion:
-                  description: "VERSION column, such as v4: the latest version or, with spec.rollout, the version that the nodes
-                    should reach."
+                  description: "VERSION column: the latest version, such as v4. With spec.rollout, it is the version that the
+                    nodes should reach."
                   type: string
                   maxLength: 16
                 updated:
-                  description: "UPDATED column: connected agents that have loaded this version, out of all serving nodes."
+                  description: "UPDATED column: connected agents that have loaded latestVersion, out of all serving nodes."
                   type: string
                   maxLength: 32
                 metric:
-                  description: "METRIC column: this version's accuracy, or else a container trainer's own metric, or else its
-                    loss."
+                  description: "METRIC column: the accuracy of latestVersion. If the version has no accuracy, the column shows a
+                    metric that its container trainer reported, or else the loss."
                   type: string
                   maxLength: 32
                 metricName:
@@ -1542,20 +1575,21 @@ spec:
                   type: string
                   maxLength: 63
                 metricCoverage:
-                  description: "COVERAGE column: nodes that METRIC covers, out of the eligible ones. Omitted if it covers all."
+                  description: "COVERAGE column: nodes that METRIC covers, out of all eligible nodes. Omitted if it covers all."
                   type: string
                   maxLength: 32
                 parameterCount:
-                  description: Number of trainable parameters of the stable version, or of the latest one without spec.rollout.
+                  description: Number of trainable parameters of the stable version. If spec.rollout is unset, the latest
+                    version is counted.
                   type: integer
                   minimum: 0
                 format:
-                  description: safetensors if the versions have that format; omitted for ONNX.
+                  description: Set to safetensors if the versions have that file format. Omitted for ONNX.
                   type: string
                   maxLength: 32
                 nodePath:
-                  description: "For safetensors: the active version on each serving node, relative to the chart's
-                    agent.storePath (default: /var/lib/tributary)."
+                  description: "Path of the current safetensors file on each serving node, relative to the chart's
+                    agent.storePath (default: /var/lib/tributary). Omitted for ONNX."
                   type: string
                   maxLength: 512
                 versions:
@@ -1585,7 +1619,7 @@ spec:
                             maxLength: 32
                             description: Source, Push or Promotion.
                           uri:
-                            description: The storageUri, with its tag or branch resolved, and without its query.
+                            description: The storageUri of the file, with any tag or branch resolved and any URL query removed.
                             type: string
                             maxLength: 2048
                           digest:
@@ -1595,11 +1629,12 @@ spec:
                         required:
                           - type
                           - digest
-                        description: Where an imported version comes from. Absent for a trained version, and for one that Tributary
-                          0.2.0 or older stored.
+                        description: Where an imported version comes from. Absent if a campaign trained the version, or if Tributary
+                          0.2.0 or older stored it.
                       warning:
-                        description: "A warning about an imported file: it lacks something that a campaign would have learned, or its
-                          quantization differs."
+                        description: A warning about an imported file. The file may lack values that a campaign would have learned,
+                          such as scales. Or it is quantized differently than the version that it replaces, so
+                          devices may need other firmware.
                         type: string
                         maxLength: 512
                       createdAt:
@@ -1607,7 +1642,7 @@ spec:
                         format: date-time
                         description: Time of publication.
                       federatedRound:
-                        description: UID of the FederatedRound that produced it.
+                        description: UID of the campaign that trained the version.
                         type: string
                         maxLength: 64
                       round:
@@ -1619,17 +1654,17 @@ spec:
                         type: integer
                         minimum: 0
                       samples:
-                        description: Training samples of the last round. Omitted if privacy withholds them.
+                        description: Number of training samples in the last round. Omitted if privacy settings hide it.
                         type: integer
                         minimum: 0
                       metrics:
-                        description: Federated evaluation of this version. A promoted version keeps its metrics.
+                        description: The version's metrics on the nodes' held-out samples. A promoted version keeps its metrics.
                         type: object
                         additionalProperties:
                           type: number
                         maxProperties: 16
                       coverage:
-                        description: Set if the metrics do not cover all eligible nodes. Older hubs never set it.
+                        description: How many nodes the metrics cover. Omitted if they cover all. Older hubs never set it.
                         type: object
                         properties:
                           nodes:
@@ -1639,12 +1674,13 @@ spec:
                           eligible:
                             type: integer
                             minimum: 0
-                            description: Nodes that matched the campaign, also those that it did not ask.
+                            description: Nodes that match the campaign, even if it never asked them.
                         required:
                           - nodes
                           - eligible
                       quantization:
-                        description: The quantized .tflite form, if the source is quantized.
+                        description: Whether devices get the version's quantized .tflite file, and why. Set only if the source is
+                          quantized.
                         type: object
                         properties:
                           state:
@@ -1654,13 +1690,13 @@ spec:
                               - Passed
                               - Failed
                               - Unevaluated
-                            description: "Imported: the form is the user's own file. Passed or Failed: nodes evaluated it. Unevaluated:
-                              none did."
+                            description: "Imported: you supplied the quantized file. Passed or Failed: nodes evaluated the file, and it
+                              met or missed the limit. Unevaluated: no node evaluated it."
                           offered:
                             type: boolean
-                            description: False if devices get an earlier .tflite file, or none.
+                            description: Whether devices get this quantized file. If false, they get an earlier version's file, or none.
                           fallbackVersion:
-                            description: The version whose form is offered instead.
+                            description: The version whose file devices get instead.
                             type: integer
                             minimum: 1
                           metric:
@@ -1668,24 +1704,24 @@ spec:
                             type: string
                             maxLength: 64
                           float32:
-                            description: Its value for the float32 model.
+                            description: The metric's value for the float32 model.
                             type: number
                           quantized:
-                            description: Its value for the quantized form, on the same samples.
+                            description: The quantized file's metric, on the same samples.
                             type: number
                           limit:
-                            description: The worst value that passes.
+                            description: The worst value with which the quantized file passes.
                             type: number
                           nodes:
-                            description: Nodes that evaluated the form.
+                            description: Number of nodes that evaluated the quantized file.
                             type: integer
                             minimum: 0
                           samples:
-                            description: Held-out samples that were used, at most 1,024 per node.
+                            description: Number of held-out samples used, at most 1,024 per node.
                             type: integer
                             minimum: 0
                           note:
-                            description: Why nodes did not evaluate or calibrate the form, and whether it clips values.
+                            description: Says why nodes did not evaluate or calibrate the quantized file, or that the file clips values.
                             type: string
                             maxLength: 512
                         required:
@@ -1707,8 +1743,9 @@ spec:
                                 protects:
                                   type: string
                                   maxLength: 32
-                                  description: "The protected unit: Nodes, Rows or Groups. If other campaigns protected rows or groups, rounds
-                                    under a Nodes guarantee count toward that total."
+                                  description: "What the guarantee protects: Nodes, Rows or Groups. If some campaigns on the data set protected
+                                    nodes and others protected rows or groups, the rounds of both count toward
+                                    the Rows or Groups entry."
                                 groupBy:
                                   description: With Groups, the columns that identify a protected group.
                                   maxItems: 8
@@ -1727,17 +1764,17 @@ spec:
                                 rounds:
                                   type: integer
                                   minimum: 1
-                                  description: Rounds that the version depends on. With BestRound, all compared rounds count.
+                                  description: "Rounds that the version depends on. With publish: BestRound, all compared rounds count."
                               required:
                                 - dataset
                                 - protects
                                 - epsilon
                                 - delta
                                 - rounds
-                            description: One total for each data set and protected unit, over the version and its ancestors.
+                            description: Total privacy loss of the version and its ancestors, per data set and protected unit.
                           unprotected:
-                            description: This version or its ancestors, if the guarantees do not cover their training. Only the newest are
-                              listed.
+                            description: Lists the versions whose training the guarantees do not cover, among this version and its
+                              ancestors. Only the newest are listed.
                             maxItems: 8
                             type: array
                             items:
@@ -1768,13 +1805,14 @@ spec:
                             minimum: 0
                         required:
                           - guarantees
-                        description: Differential privacy of this version. Absent if no campaign in its ancestry had a guarantee.
+                        description: Differential privacy of this version. Absent if none of its training had a privacy guarantee.
                     required:
                       - version
                       - digest
                       - createdAt
                 agents:
-                  description: Serving nodes whose agent has not loaded its target version, is held, is disconnected or is not
+                  description: Serving nodes that are not up to date or not reporting. A node is listed if it is held at a
+                    version, or if its agent has not loaded the intended version, is disconnected or is not
                     running.
                   maxItems: 50
                   type: array
@@ -1810,7 +1848,7 @@ spec:
                       - reason
                       - message
                 unlistedAgents:
-                  description: Nodes that do not fit in `agents`, counted for each of the most frequent reasons.
+                  description: Counts the nodes that did not fit in `agents`, by reason. Rare reasons may be omitted.
                   type: object
                   additionalProperties:
                     type: integer
@@ -1822,7 +1860,7 @@ spec:
                     personalized:
                       type: integer
                       minimum: 0
-                      description: Serving nodes whose loaded version has their own parameters.
+                      description: Nodes that serve the model with their personalized parameters.
                     global:
                       type: integer
                       minimum: 0
@@ -1870,15 +1908,15 @@ spec:
                   required:
                     - personalized
                     - global
-                  description: "The models that nodes serve, as last reported. Present if a campaign has personalization.serve:
-                    Personalized."
+                  description: Counts the nodes that serve personalized parameters, and those that serve the global model, as of
+                    their last reports. Present if a campaign sets personalization.serve to Personalized.
                 source:
                   type: object
                   properties:
                     id:
                       type: string
                       maxLength: 32
-                      description: Hash of the spec.source that this status describes.
+                      description: Hash of spec.source as it was when this status was computed.
                     digest:
                       description: Digest of the file that the source resolved to.
                       type: string
@@ -1896,17 +1934,18 @@ spec:
                     uid:
                       type: string
                       maxLength: 64
-                      description: UID that the versions are signed for. After adoption, the UID of the earlier EdgeModel.
+                      description: The EdgeModel UID in the versions' signatures. Adopted versions keep the earlier UID.
                     revision:
                       type: integer
                       minimum: 0
-                      description: Increases with each new, stable or rejected version. A hub with a lower revision has lost data.
+                      description: A counter that increases whenever a version is published, becomes stable or is rejected. If the
+                        hub's own counter is lower, the hub has lost data.
                     highestVersion:
                       type: integer
                       minimum: 0
                       description: Highest version ever published. Numbers are never reused.
                     lostVersions:
-                      description: The newest 20 versions that the hub has lost and no node has uploaded.
+                      description: Versions that the hub has lost and no node has sent back yet. At most the newest 20.
                       maxItems: 20
                       type: array
                       items:
@@ -1933,7 +1972,7 @@ spec:
                           duplicate:
                             description: True if an existing version already had the file.
                             type: boolean
-                      description: The first and the latest imports. They keep a hub that lost its volume from importing again.
+                      description: The first and latest imports, so that a hub that loses its volume does not repeat them.
                   required:
                     - uid
                     - revision
@@ -1943,7 +1982,7 @@ spec:
                   type: object
                   properties:
                     stableVersion:
-                      description: Version of the nodes that no step has reached.
+                      description: The version that nodes outside the steps serve.
                       type: integer
                       minimum: 1
                     candidateVersion:
@@ -1951,7 +1990,7 @@ spec:
                       type: integer
                       minimum: 1
                     step:
-                      description: "STEP column: current and total steps."
+                      description: "STEP column: the current step, such as 1/3."
                       type: string
                       maxLength: 16
                     stepStartedAt:
@@ -1959,11 +1998,11 @@ spec:
                       type: string
                       format: date-time
                     stepNodeCount:
-                      description: Nodes in the current step, including earlier steps.
+                      description: Number of nodes in this step and all earlier ones.
                       type: integer
                       minimum: 0
                     stepNodes:
-                      description: Up to 50 nodes of the step, those that need attention first.
+                      description: Up to 50 nodes of the current step. Those that need attention come first.
                       maxItems: 50
                       type: array
                       items:
@@ -1985,7 +2024,7 @@ spec:
                       type: integer
                       minimum: 1
                     waitingVersions:
-                      description: Versions queued behind a pin, a pause or another rollout. Only the newest will start.
+                      description: Versions that wait for a pin, pause or rollout to end. Only the newest will be rolled out.
                       maxItems: 20
                       type: array
                       items:
@@ -2013,7 +2052,8 @@ spec:
                       type: string
                       maxLength: 1024
                     rejection:
-                      description: The rejection that the condition RolledOut reports, or else the last one.
+                      description: The rejected version that the condition RolledOut reports, and why it was rejected. If the
+                        condition reports none, this is the most recent rejection.
                       type: object
                       properties:
                         version:
@@ -2049,22 +2089,22 @@ spec:
                             type: number
                             minimum: 0
                             maximum: 1
-                            description: "Lower confidence bound on the share of bad responses: failed, slow, disagreeing or wrong."
+                            description: Lower confidence bound on the share of bad predictions, such as failed or wrong ones.
                           high:
                             type: number
                             minimum: 0
                             maximum: 1
-                            description: Upper confidence bound on the share of bad responses.
+                            description: Upper confidence bound on the share of bad predictions.
                           value:
                             description: The measured error rate, agreement or accuracy. For latencyP95Seconds, the share of requests
                               within the limit.
                             type: number
                           limit:
-                            description: The limit that the value must meet.
+                            description: The limit that `value` must meet.
                             type: string
                             maxLength: 128
                           count:
-                            description: Requests or samples counted, rounded down to three digits.
+                            description: Number of predictions that the gate has measured, rounded down to three significant digits.
                             type: integer
                             minimum: 0
                         required:
@@ -2087,8 +2127,7 @@ spec:
                       type: string
                       format: date-time
                     driftedNodes:
-                      description: Nodes whose predictions differ from the version's first period. Set only with
-                        spec.retraining.drift.
+                      description: Number of nodes whose predictions have drifted. Set only with spec.retraining.drift.
                       type: integer
                       minimum: 0
                     last:
@@ -2100,7 +2139,7 @@ spec:
                           format: date-time
                           description: Time it was created or skipped.
                         federatedRound:
-                          description: Name of the copy; omitted if skipped.
+                          description: The campaign's name; omitted if skipped.
                           type: string
                           maxLength: 63
                         message:

@@ -117,12 +117,14 @@ spec:
                     - Nodes
                     - Rows
                     - Groups
-                  description: "The protected unit, which decides what guarantee a campaign needs. Nodes: all data of one node;
-                    needs a Nodes guarantee. Rows: one sample; needs a Nodes guarantee, or a Rows guarantee
-                    without rows.groupBy. Groups: all rows of one group at a node; needs a Rows guarantee with
-                    the same groupBy. Immutable."
+                  description: "What the budget protects. This decides which privacy.guarantee a campaign on the data set needs.
+                    Nodes: all data of one node. Campaigns need a guarantee of type Nodes. Rows: one sample.
+                    Campaigns need type Nodes, or type Rows without rows.groupBy. Groups: all rows of one
+                    group, such as a patient, on a node. Campaigns need type Rows, with rows.groupBy equal to
+                    the budget's groupBy. Immutable."
                 groupBy:
-                  description: With Groups, the columns that identify a group, such as a patient's ID. Immutable.
+                  description: "The columns that identify a group, such as a patient's ID. Only for `protects: Groups`.
+                    Immutable."
                   minItems: 1
                   maxItems: 8
                   type: array
@@ -146,7 +148,8 @@ spec:
                   x-kubernetes-validations:
                     - rule: self <= 0.001
                       message: must be at most 0.001
-                  description: Probability that the bound fails. The epsilon of the account is computed for this delta.
+                  description: Probability that the privacy loss exceeds epsilon. The operator computes the campaigns' total
+                    epsilon for this delta.
               required:
                 - dataset
                 - protects
@@ -174,14 +177,14 @@ spec:
                   type: integer
                   minimum: 1
                   description: "Version of the account's format: 3 if the budget protects Groups, 2 if an entry has
-                    exchangesRows, otherwise 1. The operator starts no round if the format is newer than it
-                    can read."
+                    exchangesRows, otherwise 1. An operator that is too old to read the format starts no round
+                    on the data set."
                 revision:
                   type: integer
                   minimum: 1
                   description: Revision of the account. It must increase with every change.
                 budgetUid:
-                  description: UID of the PrivacyBudget when the operator last wrote this.
+                  description: UID that the PrivacyBudget had when the operator last wrote the account.
                   type: string
                   maxLength: 64
                 groupBy:
@@ -211,9 +214,9 @@ spec:
                       createdAt:
                         type: string
                         format: date-time
-                        description: When it was created.
+                        description: When the FederatedRound was created.
                       model:
-                        description: Name of its EdgeModel.
+                        description: Name of the campaign's EdgeModel.
                         type: string
                         maxLength: 253
                       mechanism:
@@ -247,7 +250,7 @@ spec:
                             exclusiveMinimum: true
                           exchangesRows:
                             description: "For type Rows: true if one row can affect both training and evaluation, as with a Tail split.
-                              Their privacy losses then add up."
+                              The privacy losses of training and evaluation then add up."
                             type: boolean
                         required:
                           - type
@@ -256,22 +259,26 @@ spec:
                       reserved:
                         type: integer
                         minimum: 0
-                        description: Rounds that count against the limit, including the spent ones.
+                        description: Number of rounds reserved for the campaign, spent or not. All count against the limit.
                       spent:
                         type: integer
                         minimum: 0
-                        description: Rounds that were merged (Nodes) or assigned (Rows). A repeated round counts again.
+                        description: Number of rounds that the campaign has used. With type Nodes, a round is spent when the hub
+                          merges it, and again if the hub repeats the merge. With type Rows, it is spent when
+                          the hub assigns it to the nodes.
                       lastRound:
                         type: integer
                         minimum: 0
                         description: Number of the round that was charged last.
                       lastRun:
-                        description: "For type Nodes: the hub run that may merge lastRound."
+                        description: "For type Nodes: ID of the hub's run that may merge lastRound. The ID changes when the hub
+                          restarts. A merge by another run is charged again."
                         type: string
                         maxLength: 64
                       closed:
-                        description: "Set once the campaign is over. Settled: unused rounds were returned. Unconfirmed: the hub could
-                          not confirm how many rounds ran, so all reserved rounds count as spent."
+                        description: "Set once the campaign is over. Settled: the rounds that it reserved but did not use were
+                          returned to the budget. Unconfirmed: the hub could not confirm how many rounds ran,
+                          so all reserved rounds count as spent."
                         type: string
                         enum:
                           - Settled
@@ -279,8 +286,8 @@ spec:
                       knownSpent:
                         type: integer
                         minimum: 0
-                        description: Rounds that were known to be spent when the entry became Unconfirmed. More may have run, so the
-                          account's epsilon does not use this number.
+                        description: Number of rounds that were known to have run when the entry became Unconfirmed. More may have
+                          run, so the budget charges all reserved rounds instead of this number.
                     required:
                       - campaign
                       - uid
@@ -296,15 +303,15 @@ spec:
                     campaigns:
                       type: integer
                       minimum: 0
-                      description: Number of folded entries.
+                      description: Number of entries that were combined.
                     rounds:
                       type: integer
                       minimum: 0
-                      description: Total spent rounds of the folded entries.
+                      description: Total spent rounds of the combined entries.
                     createdUntil:
                       type: string
                       format: date-time
-                      description: The latest createdAt among the folded entries.
+                      description: The latest createdAt among the combined entries.
                     curve:
                       minItems: 75
                       maxItems: 75
@@ -312,13 +319,13 @@ spec:
                       items:
                         type: number
                         minimum: 0
-                      description: Summed Rényi divergences of the folded entries, at orders 2 to 64 and 12 more up to 1024.
+                      description: Privacy loss of the combined entries, as Rényi divergences of 75 orders from 2 to 1024.
                   required:
                     - campaigns
                     - rounds
                     - createdUntil
                     - curve
-                  description: Old closed entries, combined without loss of precision. The last 64 closed entries stay apart.
+                  description: Old closed entries, combined into one exact total. The 64 newest closed ones stay in `entries`.
               required:
                 - formatVersion
                 - revision
@@ -333,8 +340,8 @@ spec:
                   type: integer
                   minimum: -1
                 conditions:
-                  description: Ready is always present. Stalled appears while the budget is not Ready. AccountComplete and
-                    AccountConfirmed appear only while they are False.
+                  description: The condition Ready is always present. Stalled appears while Ready is not True. AccountComplete
+                    and AccountConfirmed appear only while they are False.
                   maxItems: 32
                   type: array
                   items:
@@ -378,7 +385,7 @@ spec:
                   x-kubernetes-list-map-keys:
                     - type
                 epsilon:
-                  description: Privacy loss of all reserved and spent rounds, rounded up. This counts against the limit.
+                  description: Privacy loss of all reserved and spent rounds, rounded up. It counts against spec.epsilon.
                   type: string
                   maxLength: 32
                 spentEpsilon:
@@ -388,7 +395,7 @@ spec:
                 campaigns:
                   type: integer
                   minimum: 0
-                  description: Campaigns in the account, including folded ones.
+                  description: Number of campaigns in account.entries and account.folded.
               description: Derived from the account.
               default:
                 observedGeneration: -1

@@ -81,7 +81,8 @@ spec:
                         message: must be the name of a namespace
                         messageExpression: "'\"' + self + '\": must be the name of a namespace'"
                   x-kubernetes-list-type: set
-                  description: Namespaces whose campaigns and models may select the site. It can download all models in them.
+                  description: Namespaces whose campaigns and models may select the site. The site can download every model in
+                    these namespaces.
               required:
                 - publicKey
                 - namespaces
@@ -94,7 +95,7 @@ spec:
                   type: integer
                   minimum: -1
                 conditions:
-                  description: Ready, which is True while the site is connected.
+                  description: The condition Ready is True while the site is connected.
                   maxItems: 32
                   type: array
                   items:
@@ -146,11 +147,11 @@ spec:
                   maxLength: 64
                   description: Release of Tributary at the site.
                 serves:
-                  description: False if the site's policy turns serving off. No EdgeModel then selects it.
+                  description: False if the site's policy turns serving off. In that case, no EdgeModel selects the site.
                   type: boolean
                 collects:
-                  description: True if the site's owner has given it a profile with sensors. Only then does it get campaigns on
-                    a sensor's data.
+                  description: True if the site's owner has configured sensors there. Only then is the site offered campaigns
+                    that train on a sensor's data.
                   type: boolean
                 problems:
                   description: Problems that concern the whole site.
@@ -185,15 +186,15 @@ spec:
                       name:
                         type: string
                         maxLength: 253
-                        description: Its name.
+                        description: Name of the FederatedRound.
                       uid:
                         type: string
                         maxLength: 64
-                        description: Its UID.
+                        description: UID of the FederatedRound.
                       terms:
                         type: string
                         maxLength: 71
-                        description: Digest of the campaign's settings that the site was offered or has answered.
+                        description: Digest of the campaign settings to which `state` applies.
                       state:
                         type: string
                         enum:
@@ -201,7 +202,7 @@ spec:
                           - AwaitingApproval
                           - Accepted
                           - Refused
-                        description: Offered until the site answers; then AwaitingApproval, Accepted or Refused.
+                        description: Offered until the site answers. Its answer is AwaitingApproval, Accepted or Refused.
                       since:
                         type: string
                         format: date-time
@@ -224,7 +225,7 @@ spec:
                 preflight:
                   type: string
                   maxLength: 8192
-                  description: The answer to a running tributary preflight, as JSON.
+                  description: The site's answer to a running `tributary preflight`, as JSON.
               description: Observed state.
               default:
                 observedGeneration: -1

@@ -37,7 +37,9 @@ export const LOSSES = {
         .max(16)
         .meta({ 'x-kubernetes-list-type': 'atomic' })
         .optional()
-        .describe('Label inputs, in the order of the label columns. Default: those only the loss needs.'),
+        .describe(
+          'Label inputs, in the order of the label columns. Default: inputs that only the loss uses.',
+        ),
     },
   },
 } as const satisfies Readonly<Record<string, LossRow>>

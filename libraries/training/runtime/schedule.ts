@@ -15,7 +15,7 @@ const minimumFactor = z
   .lt(1)
   .default(0)
   .describe(
-    'Learning rate multiplier to decay toward. The multiplier is 1 after warm-up and would reach this value one round after the last.',
+    'After the warm-up, the multiplier of the learning rate decays from 1 toward this value. It is still slightly above this value in the last round.',
   )
 
 export const SCHEDULES = {

@@ -104,7 +104,7 @@ spec:
                 formatVersion:
                   type: integer
                   minimum: 1
-                  description: "Version of this format: 1. The operator never rewrites a newer one."
+                  description: "Version of the record's format: 1. The operator never rewrites a record with a newer format than it knows."
                 campaign:
                   type: object
                   properties:
@@ -123,13 +123,13 @@ spec:
                     createdAt:
                       type: string
                       format: date-time
-                      description: When it was created.
+                      description: When the FederatedRound was created.
                     task:
                       type: string
                       maxLength: 32
                       description: Training, Evaluation or Statistics.
                     model:
-                      description: Name of its EdgeModel, which owns the record.
+                      description: Name of the campaign's EdgeModel, which owns the record.
                       type: string
                       maxLength: 253
                       x-kubernetes-validations:
@@ -137,7 +137,7 @@ spec:
                           message: "must be a name: lower-case letters, digits, - and ."
                           messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
                     copyOf:
-                      description: The campaign that retraining copied to create this one.
+                      description: The campaign that automatic retraining copied to create this one.
                       type: string
                       maxLength: 253
                       x-kubernetes-validations:
@@ -150,7 +150,7 @@ spec:
                       x-kubernetes-preserve-unknown-fields: true
                       description: The campaign's last spec, without the fields listed in omittedFields.
                     omittedFields:
-                      description: Fields of the spec that could name a node or hold a secret, or that did not fit.
+                      description: Fields left out of campaign.spec, because they could name a node or hold a secret, or because they were too large.
                       maxItems: 96
                       type: array
                       items:
@@ -172,15 +172,15 @@ spec:
                     - Deleted
                   description: "How the campaign ended. Running: it has not ended yet, which includes waiting and being suspended. Deleted: it was removed before it ended."
                 reason:
-                  description: Reason of its Complete or Failed condition.
+                  description: Reason of the campaign's Complete or Failed condition.
                   type: string
                   maxLength: 64
                 startedAt:
                   type: string
                   format: date-time
-                  description: Start of round 1, or campaign.createdAt if that is unknown.
+                  description: When round 1 started or, if unknown, campaign.createdAt.
                 endedAt:
-                  description: When it ended. Omitted while it runs.
+                  description: When the campaign ended. Omitted while it runs.
                   type: string
                   format: date-time
                 updatedAt:
@@ -196,15 +196,15 @@ spec:
                   type: string
                   maxLength: 63
                 metricCoverage:
-                  description: "COVERAGE column: nodes that METRIC covers, out of the eligible ones. Omitted if it covers all."
+                  description: "COVERAGE column: nodes that METRIC covers, out of all eligible nodes. Omitted if it covers all."
                   type: string
                   maxLength: 32
                 baseVersion:
                   type: integer
                   minimum: 0
-                  description: Version of the EdgeModel that it started from, or that it evaluated.
+                  description: Version of the EdgeModel that the campaign started from or evaluated.
                 modelVersion:
-                  description: Last version that it published, such as v3.
+                  description: Last version published, such as v3.
                   type: string
                   maxLength: 16
                 publishedRound:
@@ -225,11 +225,11 @@ spec:
                     thinned:
                       type: integer
                       minimum: 0
-                      description: Rounds that were dropped to fit the size limits.
+                      description: Rounds that were left out to keep the record within its size limits.
                     missing:
                       type: integer
                       minimum: 0
-                      description: Rounds that both the hub and the status had lost, as after an upgrade from 0.2.0.
+                      description: Rounds that were lost from the hub and the status before they were recorded.
                     stride:
                       type: integer
                       minimum: 1
@@ -240,7 +240,7 @@ spec:
                     - thinned
                     - missing
                     - stride
-                  description: What became of the rounds.
+                  description: How many of the campaign's rounds the record holds, and how many it lacks.
                 rounds:
                   maxItems: 500
                   type: array
@@ -252,25 +252,25 @@ spec:
                         minimum: 1
                         description: Round number, from 1.
                       attempts:
-                        description: Attempts that the round took. Omitted for one.
+                        description: Attempts that the round took, if more than one.
                         type: integer
                         minimum: 2
                       updates:
                         type: integer
                         minimum: 0
-                        description: Merged updates, or results if the task does not train.
+                        description: Number of merged updates. An Evaluation or Statistics task counts the nodes' results.
                       wanted:
                         type: integer
                         minimum: 0
-                        description: "Expected updates: one per selected node. With overProvision, this is perRound. With FedBuff, it is the buffer size."
+                        description: Number of updates that the round expected, normally one per selected node. With overProvision, it expected perRound updates. With FedBuff, it expected bufferSize updates.
                       samples:
                         type: integer
                         minimum: 0
-                        description: Training samples behind the merged model; 0 if privacy withholds them.
+                        description: Number of samples that the merged updates were trained on; 0 if spec.privacy hides it.
                       evaluations:
                         type: integer
                         minimum: 0
-                        description: Nodes whose evaluation is in the metrics.
+                        description: Number of nodes whose evaluations the metrics include.
                       late:
                         description: Late updates. Omitted if there are none.
                         type: object
@@ -278,11 +278,11 @@ spec:
                           counted:
                             type: integer
                             minimum: 0
-                            description: Updates in this round that were trained from the parameters of an earlier round.
+                            description: Number of updates that were trained for an earlier round but count in this one.
                           dropped:
                             type: integer
                             minimum: 0
-                            description: Nodes that submitted an update, or were still training, after it could no longer count.
+                            description: Number of nodes whose update came too late to count, or was still being trained then.
                         required:
                           - counted
                           - dropped
@@ -293,11 +293,11 @@ spec:
                         maxProperties: 64
                         description: Metrics of the merged model over the held-out samples.
                       metricError:
-                        description: Standard deviation of the noise in the metric. Set only with privacy.guarantee.
+                        description: Standard deviation of the noise added to the metric. Set only with privacy.guarantee.
                         type: number
                         minimum: 0
                       coverage:
-                        description: Set if the metrics do not cover all eligible nodes. Older hubs never set it.
+                        description: How many nodes the metrics cover. Omitted if they cover all. Older hubs never set it.
                         type: object
                         properties:
                           nodes:
@@ -307,7 +307,7 @@ spec:
                           eligible:
                             type: integer
                             minimum: 0
-                            description: Nodes that matched the campaign, also those that it did not ask.
+                            description: Nodes that match the campaign, even if it never asked them.
                         required:
                           - nodes
                           - eligible
@@ -317,23 +317,23 @@ spec:
                           nodes:
                             type: integer
                             minimum: 0
-                            description: Evaluators whose samples are in the metrics.
+                            description: Number of evaluators whose samples the metrics cover.
                           expected:
                             type: integer
                             minimum: 0
-                            description: Evaluators that the campaign had.
+                            description: Number of evaluators that were expected to send a score.
                           samples:
                             type: integer
                             minimum: 0
-                            description: Samples behind the metrics.
+                            description: Number of samples that the metrics cover.
                           metrics:
                             type: object
                             additionalProperties:
                               type: number
                             maxProperties: 64
-                            description: Metrics of the merged model over all of these evaluators' samples.
+                            description: Metrics of the merged model on the samples of all evaluators together.
                           partial:
-                            description: True if an evaluator's score is missing or its data has changed. chooseRound and mustImprove then do not use these metrics.
+                            description: True if an evaluator sent no score, or if an evaluator's data has changed. In that case, evaluators.chooseRound and evaluators.mustImprove ignore these metrics.
                             type: boolean
                         required:
                           - nodes
@@ -345,23 +345,23 @@ spec:
                         type: object
                         properties:
                           norm:
-                            description: Norm that updates were scaled down to.
+                            description: Clipping norm. Larger updates were scaled down to it.
                             type: number
                             minimum: 0
                           clipped:
                             type: integer
                             minimum: 0
-                            description: Updates that exceeded the norm. Omitted if privacy hides the count.
+                            description: Number of clipped updates. Omitted if spec.privacy hides the number.
                           capped:
                             type: integer
                             minimum: 0
-                            description: Updates that claimed more than maxSamples. Omitted if privacy hides the count.
+                            description: Number of updates whose sample count exceeded maxSamples. Omitted if spec.privacy hides the number.
                         description: Effect of aggregation.clipping and aggregation.maxSamples.
                       trainingLoss:
                         description: Mean of the nodes' loss while training, weighted by samples.
                         type: number
                       spread:
-                        description: How metricName and best.metricName vary between the nodes.
+                        description: How the main metric and best.metricName vary between the nodes.
                         maxItems: 32
                         type: array
                         items:
@@ -373,13 +373,13 @@ spec:
                               description: Name of the metric.
                             worst:
                               type: number
-                              description: Value of the worst node.
+                              description: The metric on the worst node.
                             median:
                               type: number
-                              description: Value of the median node.
+                              description: The metric on the median node.
                             best:
                               type: number
-                              description: Value of the best node.
+                              description: The metric on the best node.
                           required:
                             - metric
                             - worst
@@ -396,7 +396,7 @@ spec:
                       bytesUp:
                         type: integer
                         minimum: 0
-                        description: Size of the merged updates as the hub received them. A zone sum counts once.
+                        description: Bytes of the merged updates, as sent to the hub. A zone's sum is one update.
                       bytesDown:
                         type: integer
                         minimum: 0
@@ -404,17 +404,17 @@ spec:
                       totalBytesUp:
                         type: integer
                         minimum: 0
-                        description: Sum of bytesUp over all rounds so far, including thinned ones.
+                        description: Sum of bytesUp up to this round, including rounds not listed here.
                       totalBytesDown:
                         type: integer
                         minimum: 0
-                        description: Sum of bytesDown over all rounds so far, including thinned ones.
+                        description: Sum of bytesDown up to this round, including rounds not listed here.
                       totalSeconds:
-                        description: Duration of all rounds so far, including thinned ones, without the time between rounds.
+                        description: Total duration of this round and all earlier ones, without the pauses between rounds.
                         type: number
                         minimum: 0
                       partialTotals:
-                        description: True if the totals are lower bounds, because the hub restarted or did not log earlier rounds.
+                        description: True if totalBytesUp, totalBytesDown and totalSeconds may be too low, because the hub restarted or did not log some earlier rounds.
                         type: boolean
                     required:
                       - round
@@ -424,14 +424,14 @@ spec:
                       - evaluations
                       - metrics
                       - completedAt
-                  description: The kept rounds, oldest first.
+                  description: The recorded rounds, oldest first.
                 guarantee:
                   type: object
                   properties:
                     type:
                       type: string
                       maxLength: 32
-                      description: "The protected unit: Nodes, Rows, or Groups with rows.groupBy."
+                      description: "What is protected: Nodes, Rows, or Groups (if rows.groupBy is set)."
                     groupBy:
                       description: With Groups, the columns that identify a protected group.
                       maxItems: 8
@@ -442,20 +442,20 @@ spec:
                     spentEpsilon:
                       type: number
                       minimum: 0
-                      description: Epsilon of the rounds in spentRounds, rounded up.
+                      description: Privacy loss (epsilon) of the spent rounds, rounded up.
                     spentRounds:
                       type: integer
                       minimum: 0
-                      description: Rounds that have been merged (Nodes) or assigned to nodes (Rows).
+                      description: Number of rounds spent so far. With type Nodes, a round is spent when the hub merges it. Otherwise, it is spent when the hub assigns it to the nodes.
                     epsilon:
                       type: number
-                      description: Epsilon after maxRounds rounds, from the spec.
+                      description: "The spec's epsilon: the privacy loss after maxRounds rounds."
                     delta:
                       type: number
-                      description: The delta that epsilon and spentEpsilon hold for, from the spec.
+                      description: The spec's delta. It applies to both epsilon and spentEpsilon.
                     noiseMultiplier:
                       type: number
-                      description: Standard deviation of the noise divided by the clipping norm, per round (Nodes) or step (Rows).
+                      description: Standard deviation of the noise, as a multiple of the clipping norm. Type Nodes adds the noise once per round, and the other types in each training step.
                   required:
                     - type
                     - spentEpsilon
@@ -463,14 +463,14 @@ spec:
                     - epsilon
                     - delta
                     - noiseMultiplier
-                  description: Differential privacy of this campaign alone. Versions and PrivacyBudgets show totals.
+                  description: Privacy loss of this campaign alone. For the total of several campaigns, see the EdgeModel's versions or a PrivacyBudget.
                 initial:
                   type: object
                   properties:
                     evaluations:
                       type: integer
                       minimum: 0
-                      description: Nodes whose evaluation is in the metrics.
+                      description: Number of nodes whose evaluations the metrics include.
                     metrics:
                       type: object
                       additionalProperties:
@@ -478,7 +478,7 @@ spec:
                       maxProperties: 64
                       description: All scalar metrics.
                     coverage:
-                      description: Set if the metrics do not cover all eligible nodes. Older hubs never set it.
+                      description: How many nodes the metrics cover. Omitted if they cover all. Older hubs never set it.
                       type: object
                       properties:
                         nodes:
@@ -488,7 +488,7 @@ spec:
                         eligible:
                           type: integer
                           minimum: 0
-                          description: Nodes that matched the campaign, also those that it did not ask.
+                          description: Nodes that match the campaign, even if it never asked them.
                       required:
                         - nodes
                         - eligible
@@ -497,19 +497,19 @@ spec:
                     - metrics
                   description: Evaluation of the model before round 1.
                 baseline:
-                  description: A trivial predictor that the model should beat, as last evaluated.
+                  description: A trivial predictor that the model should beat, with its most recent metrics.
                   type: object
                   properties:
                     type:
                       type: string
                       maxLength: 63
-                      description: MostFrequentClass, NoChange or Mean.
+                      description: MostFrequentClass, Mean, or NoChange (repeats the last known value).
                     metrics:
                       type: object
                       additionalProperties:
                         type: number
                       maxProperties: 64
-                      description: The baseline's metrics on the same samples as the model's. A baseline has no loss, and type Mean has no meanAbsoluteError.
+                      description: The baseline's metrics, computed on the same samples as the model's metrics. They never include loss. For type Mean, they also lack meanAbsoluteError.
                   required:
                     - type
                     - metrics
@@ -520,23 +520,23 @@ spec:
                     nodes:
                       type: integer
                       minimum: 0
-                      description: Evaluators whose samples are in the metrics.
+                      description: Number of evaluators whose samples the metrics cover.
                     expected:
                       type: integer
                       minimum: 0
-                      description: Evaluators that the campaign had.
+                      description: Number of evaluators that were expected to send a score.
                     samples:
                       type: integer
                       minimum: 0
-                      description: Samples behind the metrics.
+                      description: Number of samples that the metrics cover.
                     metrics:
                       type: object
                       additionalProperties:
                         type: number
                       maxProperties: 64
-                      description: Metrics of the merged model over all of these evaluators' samples.
+                      description: Metrics of the merged model on the samples of all evaluators together.
                     partial:
-                      description: True if an evaluator's score is missing or its data has changed. chooseRound and mustImprove then do not use these metrics.
+                      description: True if an evaluator sent no score, or if an evaluator's data has changed. In that case, evaluators.chooseRound and evaluators.mustImprove ignore these metrics.
                       type: boolean
                     round:
                       type: integer
@@ -545,21 +545,21 @@ spec:
                     metricName:
                       type: string
                       maxLength: 63
-                      description: "The metric that decides: until.metric, or else loss."
+                      description: "The metric for comparisons: until.metric if set, else loss."
                     base:
-                      description: Metrics of the base version on the same samples.
+                      description: Metrics of the campaign's starting version, on the same samples.
                       type: object
                       additionalProperties:
                         type: number
                       maxProperties: 64
                     improved:
-                      description: Whether the round beats the base version in metricName. Unset if either score is missing.
+                      description: Whether the round beats the starting version on metricName. Unset if either has no score.
                       type: boolean
                     choseRound:
-                      description: True if until or BestRound used these samples, which makes the metrics slightly optimistic.
+                      description: True if these scores chose the best or last round. The metrics are then slightly optimistic.
                       type: boolean
                     skipped:
-                      description: Rows or samples that the evaluators left out, by reason, as in status.data.
+                      description: Number of rows or samples that the evaluators skipped, by reason, as in status.data.skipped.
                       type: object
                       additionalProperties:
                         type: integer
@@ -579,11 +579,11 @@ spec:
                     round:
                       type: integer
                       minimum: 1
-                      description: Round number; the earliest of equally good rounds.
+                      description: Number of the best round. In a tie, the earliest round wins.
                     metricName:
                       type: string
                       maxLength: 63
-                      description: "The metric that decides: until.metric, or else loss."
+                      description: "The metric that ranks rounds: until.metric if set, else loss."
                     metrics:
                       type: object
                       additionalProperties:
@@ -591,15 +591,15 @@ spec:
                       maxProperties: 64
                       description: All scalar metrics of this round, on the held-out samples.
                     chosenBy:
-                      description: Set to Evaluators if their scores chose the round. Omitted if the held-out samples did.
+                      description: Set to Evaluators if the evaluators' scores chose the round. Otherwise omitted.
                       type: string
                       maxLength: 32
                     metricError:
-                      description: Standard deviation of the noise in the metric. Set only with privacy.guarantee.
+                      description: Standard deviation of the noise added to the metric. Set only with privacy.guarantee.
                       type: number
                       minimum: 0
                     coverage:
-                      description: Set if the metrics do not cover all eligible nodes. Older hubs never set it.
+                      description: How many nodes the metrics cover. Omitted if they cover all. Older hubs never set it.
                       type: object
                       properties:
                         nodes:
@@ -609,7 +609,7 @@ spec:
                         eligible:
                           type: integer
                           minimum: 0
-                          description: Nodes that matched the campaign, also those that it did not ask.
+                          description: Nodes that match the campaign, even if it never asked them.
                       required:
                         - nodes
                         - eligible
@@ -626,13 +626,13 @@ spec:
                             description: Name of the metric.
                           worst:
                             type: number
-                            description: Value of the worst node.
+                            description: The metric on the worst node.
                           median:
                             type: number
-                            description: Value of the median node.
+                            description: The metric on the median node.
                           best:
                             type: number
-                            description: Value of the best node.
+                            description: The metric on the best node.
                         required:
                           - metric
                           - worst
@@ -655,7 +655,7 @@ spec:
                             items:
                               type: integer
                               minimum: 0
-                            description: How often this true class was predicted as each class, in the order of the matrix's rows.
+                            description: How often this row's class was predicted as each class. The counts follow the row order.
                         required:
                           - label
                           - predicted
@@ -666,7 +666,7 @@ spec:
                 heldOutChangedIn:
                   type: integer
                   minimum: 1
-                  description: First round that a node evaluated on changed held-out samples. If set, the rounds are not comparable and none is the best.
+                  description: The first round in which a node's held-out samples had changed. If this field is set, the metrics of different rounds are not comparable, so no round counts as the best.
                 statistics:
                   description: Result of a Statistics task over all nodes.
                   type: object
@@ -678,11 +678,11 @@ spec:
                     rows:
                       type: integer
                       minimum: 0
-                      description: Rows on these nodes.
+                      description: Number of rows on the nodes that responded.
                     suppressedRows:
                       type: integer
                       minimum: 0
-                      description: Rows left out of all statistics, because their node or group has too few rows.
+                      description: Rows left out of all statistics, because their node or group had too few rows.
                     suppressedShare:
                       type: number
                       description: Share of all values, from 0 to 1, that nodes suppressed or withheld to protect single rows.
@@ -700,13 +700,13 @@ spec:
                           count:
                             type: integer
                             minimum: 0
-                            description: Values that are not missing.
+                            description: Number of values that are not missing.
                           missing:
                             type: integer
                             minimum: 0
-                            description: Missing values.
+                            description: Number of missing values.
                           mean:
-                            description: Mean of the values. If nodes withheld more than half of the values (see withheldFromMean), mean and deviation are omitted.
+                            description: Mean of the values. Omitted, as is `deviation`, if withheldFromMean is more than half of the values.
                             type: number
                           deviation:
                             description: Sample standard deviation.
@@ -714,9 +714,9 @@ spec:
                           withheldFromMean:
                             type: integer
                             minimum: 0
-                            description: Number of values that nodes left out of mean and deviation, because these figures would have revealed single values.
+                            description: Number of values that nodes left out of the mean and standard deviation, so as not to reveal single values.
                           histogram:
-                            description: Values per bin or category.
+                            description: Number of values per bin or category.
                             maxItems: 128
                             type: array
                             items:
@@ -725,15 +725,15 @@ spec:
                           below:
                             type: integer
                             minimum: 0
-                            description: Values below the first edge.
+                            description: Number of values below the first bin.
                           above:
                             type: integer
                             minimum: 0
-                            description: Values above the last edge.
+                            description: Number of values above the last bin.
                           other:
                             type: integer
                             minimum: 0
-                            description: Values of no declared category.
+                            description: Number of values in none of the listed categories.
                           suppressed:
                             type: integer
                             minimum: 0
@@ -784,13 +784,13 @@ spec:
                         type: object
                         properties:
                           category:
-                            description: The groupBy value. Omitted for all other rows.
+                            description: The group's value in the groupBy column. Omitted for the group of all rows whose value is not in groupBy.categories.
                             type: string
                             maxLength: 64
                           rows:
                             type: integer
                             minimum: 0
-                            description: Reported rows of the group.
+                            description: Number of rows that nodes reported for the group.
                           columns:
                             maxItems: 64
                             type: array
@@ -805,13 +805,13 @@ spec:
                                 count:
                                   type: integer
                                   minimum: 0
-                                  description: Values that are not missing.
+                                  description: Number of values that are not missing.
                                 missing:
                                   type: integer
                                   minimum: 0
-                                  description: Missing values.
+                                  description: Number of missing values.
                                 mean:
-                                  description: Mean of the values. If nodes withheld more than half of the values (see withheldFromMean), mean and deviation are omitted.
+                                  description: Mean of the values. Omitted, as is `deviation`, if withheldFromMean is more than half of the values.
                                   type: number
                                 deviation:
                                   description: Sample standard deviation.
@@ -819,9 +819,9 @@ spec:
                                 withheldFromMean:
                                   type: integer
                                   minimum: 0
-                                  description: Number of values that nodes left out of mean and deviation, because these figures would have revealed single values.
+                                  description: Number of values that nodes left out of the mean and standard deviation, so as not to reveal single values.
                                 histogram:
-                                  description: Values per bin or category.
+                                  description: Number of values per bin or category.
                                   maxItems: 128
                                   type: array
                                   items:
@@ -830,15 +830,15 @@ spec:
                                 below:
                                   type: integer
                                   minimum: 0
-                                  description: Values below the first edge.
+                                  description: Number of values below the first bin.
                                 above:
                                   type: integer
                                   minimum: 0
-                                  description: Values above the last edge.
+                                  description: Number of values above the last bin.
                                 other:
                                   type: integer
                                   minimum: 0
-                                  description: Values of no declared category.
+                                  description: Number of values in none of the listed categories.
                                 suppressed:
                                   type: integer
                                   minimum: 0
@@ -869,15 +869,15 @@ spec:
                     omittedZones:
                       type: integer
                       minimum: 0
-                      description: Number of zones in the result. The record omits them all, because a zone may be a single node.
+                      description: Number of zones that the task had statistics for. The record omits all statistics of zones, because a zone may be a single node.
                     omittedGroups:
                       type: integer
                       minimum: 0
-                      description: Groups that did not fit.
+                      description: Number of groups left out to keep the record small.
                     omittedColumns:
                       type: integer
                       minimum: 0
-                      description: Columns that did not fit.
+                      description: Number of columns left out to keep the record small.
                   required:
                     - nodes
                     - rows

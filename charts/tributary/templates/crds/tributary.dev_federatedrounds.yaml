@@ -168,11 +168,11 @@ spec:
                       type: object
                       properties:
                         version:
-                          description: "Version of the EdgeModel. Default: the version that is served when the campaign starts."
+                          description: "The model version to evaluate. Default: the version served when the campaign starts."
                           type: integer
                           minimum: 1
                           maximum: 2147483647
-                      description: Parameters of type Evaluation.
+                      description: Settings for type Evaluation.
                     statistics:
                       type: object
                       properties:
@@ -189,7 +189,7 @@ spec:
                                 maxLength: 256
                                 description: Name of the column in the data set.
                               binEdges:
-                                description: Edges of the histogram, from which quantiles are estimated. A bin includes its lower edge, and the last bin both edges. If unset, a numeric column gets only a mean and a standard deviation.
+                                description: Edges of the histogram's bins. Quantiles are estimated from this histogram. Each bin includes its lower edge, and the last bin also includes its upper edge. If unset, a numeric column gets only a mean and a standard deviation.
                                 minItems: 2
                                 maxItems: 129
                                 type: array
@@ -201,7 +201,7 @@ spec:
                                   - rule: self.all(x, self.indexOf(x) == self.lastIndexOf(x))
                                     message: must not have the same number twice
                               categories:
-                                description: Values to count, written as in the column. All other values are counted together.
+                                description: The values to count, spelled as in the data. All other values share one count.
                                 minItems: 2
                                 maxItems: 128
                                 type: array
@@ -228,7 +228,7 @@ spec:
                               type: string
                               minLength: 1
                               maxLength: 256
-                              description: Name of a categorical column. It must not be listed in columns.
+                              description: Name of a categorical column. It must not also be in `columns`.
                             categories:
                               minItems: 2
                               maxItems: 32
@@ -255,7 +255,7 @@ spec:
                             exclusiveMaximum: true
                           x-kubernetes-list-type: set
                         zoneLabel:
-                          description: "Node label whose values are the zones of the result. Default: topology.kubernetes.io/zone."
+                          description: "Node label that assigns nodes to zones. The result also has statistics for each zone. Default: topology.kubernetes.io/zone."
                           type: string
                           maxLength: 317
                           x-kubernetes-validations:
@@ -263,7 +263,7 @@ spec:
                               message: must be a label key such as site or example.com/site
                               messageExpression: "'\"' + self + '\": must be a label key such as site or example.com/site'"
                         minCellCount:
-                          description: Each node suppresses the bins, categories and groups that have fewer rows than this. If the data set's minCellCount in the DeviceProfile is higher, that value applies.
+                          description: To protect single rows, each node leaves out the bins, categories and groups that have fewer rows than this. If the DeviceProfile sets a higher minCellCount for the data set, the higher value applies.
                           type: integer
                           minimum: 1
                           maximum: 1000000
@@ -281,7 +281,7 @@ spec:
                           fieldPath: .quantiles
                         - rule: "self.columns.map(c, c.name) == oldSelf.columns.map(c, c.name) && self.columns.map(c, has(c.binEdges) ? c.binEdges : []) == oldSelf.columns.map(c, has(c.binEdges) ? c.binEdges : []) && self.columns.map(c, has(c.categories) ? c.categories.map(x, x) : []) == oldSelf.columns.map(c, has(c.categories) ? c.categories.map(x, x) : []) && (!has(self.groupBy) || !has(oldSelf.groupBy) || self.groupBy.categories.map(x, x) == oldSelf.groupBy.categories.map(x, x)) && (!has(self.quantiles) || !has(oldSelf.quantiles) || self.quantiles.map(x, x) == oldSelf.quantiles.map(x, x))"
                           message: "the lists cannot be changed or reordered: create another FederatedRound"
-                      description: The statistics to compute. Minimum and maximum are not offered, as each reveals one row.
+                      description: "The statistics to compute. Minimum and maximum are not offered: each would reveal one row."
                   x-kubernetes-validations:
                     - rule: "!has(self.evaluation) || self.type == 'Evaluation'"
                       message: evaluation requires type Evaluation
@@ -319,13 +319,13 @@ spec:
                       messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
                   description: Name of the data set in the DeviceProfiles. Immutable.
                 rounds:
-                  description: Number of rounds; with trainer.type Trees, each round adds a tree. Required to train. May be changed while the campaign runs.
+                  description: Number of rounds. A campaign that trains must set it, and you can change it while the campaign runs. With trainer.type Trees, each round adds a tree.
                   type: integer
                   minimum: 1
                   maximum: 100000
                 suspend:
                   default: false
-                  description: "If true, no new round starts and the training pods are deleted after the current one. Accepted updates are kept. Default: false."
+                  description: "If true, no new round starts, and the operator deletes the training pods once the current round has ended. Accepted updates are kept. Default: false."
                   type: boolean
                 participants:
                   type: object
@@ -402,12 +402,12 @@ spec:
                               - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                                 message: operators In and NotIn require values; Exists and DoesNotExist must have none
                     perRound:
-                      description: "Maximum number of nodes that are drawn for each round. overProvision and probes of slow nodes can add more. With FedBuff, the maximum number of nodes that train at once. Default: every matching Ready node."
+                      description: "Maximum number of nodes that are chosen for each round. A round asks more nodes only with overProvision, or when it probes a slow node (see `selection`). With FedBuff, this is the maximum number of nodes that train at once. Default: every matching Ready node."
                       type: integer
                       minimum: 1
                       maximum: 10000
                     overProvision:
-                      description: "Factor by which a round asks more nodes than perRound, rounded up: with 1.3 and perRound 10, it asks 13. The round closes with the first perRound updates. If unset, the round waits for every node that it asked."
+                      description: "Makes a round ask more nodes than it needs: perRound times this factor, rounded up. With 1.3 and perRound 10, a round asks 13 nodes and closes with the first 10 updates. If unset, the round waits for every node that it asked."
                       type: number
                       minimum: 1
                       maximum: 3
@@ -421,9 +421,9 @@ spec:
                           enum:
                             - Random
                             - Utility
-                      description: How nodes are drawn. If set, rounds skip the nodes that are expected to miss the deadline. A skipped node whose link is fast enough is probed, that is, asked again now and then. If unset, the draw is random and includes slow nodes.
+                      description: "How each round chooses its nodes. If this field is set, rounds skip the nodes that are expected to miss the deadline. Now and then, a round probes a skipped node: it asks the node again, to see whether it has become faster. A node whose link is too slow is never probed. If unset, the choice is random and includes slow nodes."
                     minCharge:
-                      description: A node on battery is asked only with at least this charge, such as 40%.
+                      description: Minimum charge that a node on battery needs to take part in a round, such as 40%.
                       type: string
                       maxLength: 4
                       x-kubernetes-validations:
@@ -431,7 +431,7 @@ spec:
                           message: must be a percentage from 1% to 100%
                           messageExpression: "'\"' + self + '\": must be a percentage from 1% to 100%'"
                     maxRefusals:
-                      description: A node is no longer drawn once this many of its updates were rejected. At most ten rejections count per node and round. Unlimited if unset.
+                      description: Once this many of a node's updates have been rejected, rounds stop choosing the node. In one round, at most ten rejections count against a node. Unlimited if unset.
                       type: integer
                       minimum: 1
                       maximum: 100
@@ -454,17 +454,17 @@ spec:
                             type: integer
                             minimum: 1
                             maximum: 1000000
-                            description: Number of its rejected updates to disregard; usually its count in status.rejections.
+                            description: Number of the node's rejections to ignore, usually its count in status.rejections.
                         required:
                           - node
                           - refusals
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - node
-                      description: Nodes that are drawn again after they reached maxRefusals.
+                      description: Lets nodes take part again that were excluded because they reached maxRefusals.
                     windows:
                       x-kubernetes-list-type: atomic
-                      description: When rounds may run. A round starts only if its deadlines end within the window. If the window is too short for that, a round may start in the first half of the window. Windows that touch or overlap count as one. If unset, at any time.
+                      description: Time windows in which rounds may run. A round starts only if its deadlines for training and evaluation would pass before the window closes. If the whole window is shorter than these deadlines, a round may start at any time in its first half. Windows that touch or overlap count as one. If unset, rounds may run at any time.
                       minItems: 1
                       maxItems: 8
                       type: array
@@ -521,9 +521,9 @@ spec:
                             message: "must be a name: lower-case letters, digits, - and ."
                             messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
                       x-kubernetes-list-type: set
-                      description: DeviceProfiles in the same namespace. Their nodes and sites never train in this campaign, even if a participants' profile selects them too.
+                      description: DeviceProfiles in the same namespace that select the evaluators. These nodes and sites never train in this campaign, even if participants.profiles selects them too.
                     dataset:
-                      description: "Name of the data set in these profiles. It must have no PrivacyBudget. Default: spec.dataset."
+                      description: "Name of the data set in evaluators.profiles. No PrivacyBudget may cover that data set. Default: spec.dataset."
                       type: string
                       maxLength: 253
                       x-kubernetes-validations:
@@ -531,17 +531,17 @@ spec:
                           message: "must be a name: lower-case letters, digits, - and ."
                           messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
                     chooseRound:
-                      description: If true, until and BestRound use the evaluators' metrics instead of the held-out ones.
+                      description: If true, spec.until and BestRound use the evaluators' metrics, not the held-out ones.
                       type: boolean
                     mustImprove:
-                      description: If true, a round is published only if its until.metric, or else its loss, beats that of the base version on the evaluators' data. If either score is missing, the round is not published.
+                      description: If true, a round is published only if it beats the version that the campaign started from. Both are scored on the evaluators' data by until.metric, or by loss if spec.until is unset. If either score is missing, the round is not published.
                       type: boolean
                     unprotected:
-                      description: Must be true with spec.privacy. It confirms that no protection covers the evaluators' data.
+                      description: Must be true if spec.privacy is set. With it, you acknowledge that spec.privacy does not protect the evaluators' data.
                       type: boolean
                   required:
                     - profiles
-                  description: Nodes that never train, and score each round's model on all their rows.
+                  description: Nodes that never train. They score each round's model on all their rows.
                 completion:
                   description: When a round is complete.
                   default: {}
@@ -549,30 +549,30 @@ spec:
                   properties:
                     minUpdates:
                       default: 1
-                      description: "Quorum: accepted updates required by the deadline for a round to count. A round also needs this many eligible nodes to start. Default: 1."
+                      description: "The quorum: the number of accepted updates that a round needs by its deadline. A round starts only if at least this many nodes are eligible. Default: 1."
                       type: integer
                       minimum: 1
                       maximum: 10000
                     deadlineSeconds:
                       default: 600
-                      description: "Seconds from the start of a round or attempt until it closes with the updates received so far. Default: 600."
+                      description: "Seconds after which a round closes with the updates received so far. Each attempt at the round gets this time anew. Default: 600."
                       type: integer
                       minimum: 1
                       maximum: 604800
                     offlineSeconds:
-                      description: Once a round has its quorum, it stops waiting for a node whose last contact is this many seconds ago. The node is then late; see lateUpdates. A change applies to the open round. If unset, the round waits until its deadline, so nodes can train offline.
+                      description: A round that has its quorum stops waiting for a node that has been silent for this many seconds. If that node's update still arrives, lateUpdates decides whether it counts. An edit of this field also applies to the open round. If unset, the round waits until its deadline, so that nodes can train offline.
                       type: integer
                       minimum: 30
                       maximum: 604800
                     maxAttempts:
                       default: 3
-                      description: "Total attempts per round before the campaign fails with QuorumNotReached. Accepted updates carry over to the next attempt. If the quorum is reached only after the last attempt, the round gets one more. Default: 3."
+                      description: "Number of attempts that a round gets to reach its quorum. After that, the campaign fails with QuorumNotReached. Accepted updates carry over to the next attempt. If late updates complete the quorum after the last attempt, the round gets one extra attempt to merge them. Default: 3."
                       type: integer
                       minimum: 1
                       maximum: 100
                 startDeadlineSeconds:
                   default: 3600
-                  description: "Seconds that a round may wait for enough eligible nodes before the campaign fails with StartDeadlineExceeded. Waiting for a window, a data allowance or charge does not count. Default: 3600."
+                  description: "Seconds that a round may wait for enough eligible nodes. After that, the campaign fails with StartDeadlineExceeded. The clock stops while the round waits for a time window, for a node's daily data allowance, or for batteries to charge. Default: 3600."
                   type: integer
                   minimum: 1
                   maximum: 2592000
@@ -583,7 +583,7 @@ spec:
                   maximum: 31536000
                 maxOfflineSeconds:
                   default: 86400
-                  description: "Seconds that a node may be unreachable before its training pod is abandoned. Until then the pod is not evicted and its token stays valid. Changes apply only to new pods. Default: 86400."
+                  description: "Seconds that a node may be unreachable before the operator gives up on its training pod. Until then, the pod is not evicted and its token stays valid. Changes apply only to new pods. Default: 86400."
                   type: integer
                   minimum: 60
                   maximum: 2592000
@@ -592,7 +592,7 @@ spec:
                   properties:
                     type:
                       default: Builtin
-                      description: "Builtin: Tributary compiles and trains the ONNX model. Container: your program trains, beside Tributary's container in each training pod. Trees: Tributary grows gradient-boosted trees on a table, with the model's inputs and output. Default: Builtin."
+                      description: "Builtin: Tributary compiles and trains the ONNX model. Container: your own program trains, in a second container of each training pod. Trees: Tributary grows gradient-boosted trees on a table. The trees take only their inputs and output from the EdgeModel's file. Default: Builtin."
                       type: string
                       enum:
                         - Builtin
@@ -608,7 +608,7 @@ spec:
                             - rule: self.matches(r'^[A-Za-z0-9][A-Za-z0-9._:/@-]*$')
                               message: must be an image reference, such as registry.example/trainer:1.4
                               messageExpression: "'\"' + self + '\": must be an image reference, such as registry.example/trainer:1.4'"
-                          description: Container image. The chart's trainers.allowed must list it for this namespace.
+                          description: Container image. The Helm chart's trainers.allowed must list it for this namespace.
                         imagePullPolicy:
                           default: IfNotPresent
                           description: "When the kubelet pulls the image. With Always, the trainer cannot restart while offline. Default: IfNotPresent."
@@ -618,7 +618,7 @@ spec:
                             - IfNotPresent
                             - Never
                         command:
-                          description: "Program and arguments, run without a shell or variable expansion. The chart must allow them. Default: the image's entrypoint and arguments."
+                          description: "Program and arguments, run without a shell or variable expansion. The Helm chart's trainers.allowed must permit them. Default: the image's entrypoint and arguments."
                           minItems: 1
                           maxItems: 64
                           type: array
@@ -627,7 +627,7 @@ spec:
                             maxLength: 4096
                           x-kubernetes-list-type: atomic
                         config:
-                          description: "Settings that the trainer receives with each task. Values are strings: quote numbers."
+                          description: Settings that the trainer receives with each task. Values are strings, so quote numbers.
                           type: object
                           additionalProperties:
                             type: string
@@ -646,9 +646,9 @@ spec:
                                 type: string
                                 minLength: 1
                                 maxLength: 128
-                                description: Name that the trainer reports, such as eval_acc. One with spaces or brackets needs reportAs.
+                                description: The name under which the trainer reports the metric, such as eval_acc. If the name has spaces or brackets, also set reportAs.
                               reportAs:
-                                description: "Name in the status, in until.metric and in published versions: one of Tributary's, such as accuracy, or your own. Several entries may share it, such as train_loss and eval_loss for loss. If a result has several metrics that share the name, the first one in this list counts. Default: name."
+                                description: "The name under which Tributary shows the metric in the status and in published versions. until.metric uses this name too. Choose a built-in name, such as accuracy, or your own. Several entries may have the same reportAs: for example, both train_loss and eval_loss can be shown as loss. If the trainer reports both at once, the earlier entry in this list counts. Default: the value of `name`."
                                 type: string
                                 maxLength: 63
                                 x-kubernetes-validations:
@@ -656,13 +656,13 @@ spec:
                                     message: "must be a metric name: a letter, then letters, digits, _, ., /, @ and -"
                                     messageExpression: "'\"' + self + '\": must be a metric name: a letter, then letters, digits, _, ., /, @ and -'"
                               scale:
-                                description: "Factor for the reported value, such as 0.01 for a percentage. Default: 1."
+                                description: "Multiplies the reported value: 0.01 turns a percentage into a fraction. Default: 1."
                                 type: number
                                 minimum: 0
                                 exclusiveMinimum: true
                                 maximum: 1000000000000
                               better:
-                                description: Which values are better. Required for until.metric, unless the metric is one of Tributary's.
+                                description: Whether higher or lower values are better. Required if until.metric names this metric, unless it is a built-in metric such as accuracy.
                                 type: string
                                 enum:
                                   - Higher
@@ -682,7 +682,7 @@ spec:
                           default:
                             - "*.running_mean"
                             - "*.running_var"
-                          description: "Names of tensors that are averaged exactly, without codec or server optimizer. The buffers that the model's file records are averaged in this way too. * is a wildcard. Default: *.running_mean and *.running_var."
+                          description: "Names of tensors that hold running statistics, with * as a wildcard. The hub averages these tensors exactly: they are not compressed, and no server optimizer applies to them. It does the same for tensors that the model's file marks as buffers. Default: *.running_mean and *.running_var."
                           maxItems: 64
                           type: array
                           items:
@@ -692,17 +692,17 @@ spec:
                           x-kubernetes-list-type: atomic
                         startTimeoutSeconds:
                           default: 300
-                          description: "Seconds that a task may wait for the trainer to ask for it, for example while the trainer loads. After that, the node fails the round. The wait is capped at 80% of the round's deadline. Default: 300."
+                          description: "Seconds that the trainer may take to ask for its next task, for example because it is still loading. After that, its node fails the round. The node never waits for more than 80% of the round's deadline. Default: 300."
                           type: integer
                           minimum: 1
                           maximum: 86400
                         taskTimeoutSeconds:
-                          description: "Seconds that the trainer may work without sending progress or a result. Then its node fails the round, and its pod is replaced. Default: 1.5 times the round's deadline, or 10 times if late updates count."
+                          description: "Seconds that the trainer may work without sending progress or a result. After that, the node fails the round, and the training pod is replaced. Default: 1.5 times the round's deadline, or 10 times the deadline if late updates count."
                           type: integer
                           minimum: 1
                           maximum: 2000000
                         resources:
-                          description: Resources of the trainer's container, such as a GPU. Setting it replaces the whole default, a request of 250m CPU and 256Mi and a limit of 2Gi, so keep a memory limit. template.resources applies to Tributary's container.
+                          description: Resources of the trainer's container, such as a GPU. The default requests 250m CPU and 256Mi of memory, and limits memory to 2Gi. Your value replaces the whole default, so include a memory limit. For Tributary's own container, use template.resources.
                           default:
                             requests:
                               cpu: 250m
@@ -739,7 +739,7 @@ spec:
                               message: requests.memory must not exceed limits.memory
                               fieldPath: .requests
                         supplementalGroups:
-                          description: Further group IDs of the pod, such as 44 (video) on a Jetson. The chart must allow them.
+                          description: Extra group IDs of the pod, such as 44 (video) on a Jetson. The Helm chart's trainers.allowed must permit them.
                           minItems: 1
                           maxItems: 16
                           type: array
@@ -750,32 +750,32 @@ spec:
                           x-kubernetes-list-type: set
                       required:
                         - image
-                      description: Parameters of type Container.
+                      description: Settings for type Container.
                     trees:
                       type: object
                       properties:
                         depth:
                           default: 4
-                          description: "Levels of a tree. Each further level doubles the size of the histograms. Default: 4."
+                          description: "Maximum depth of a tree. Each level doubles the size of the histograms that nodes send. Default: 4."
                           type: integer
                           minimum: 1
                           maximum: 8
                         learningRate:
                           default: 0.2
-                          description: "Share of each new tree that is added. Default: 0.2."
+                          description: "Factor that scales each new tree's output. Default: 0.2."
                           type: number
                           minimum: 0
                           exclusiveMinimum: true
                           maximum: 1
                         bins:
                           default: 64
-                          description: "Maximum number of ranges for a column of numbers. Default: 64."
+                          description: "Maximum number of bins per numeric column. Default: 64."
                           type: integer
                           minimum: 2
                           maximum: 256
                         minLeafRows:
                           default: 20
-                          description: "Fewest rows, over all nodes of a round, that a leaf or a threshold is computed from. A row whose weight is below a quarter of the mean counts as a fraction of a row. Default: 20."
+                          description: "Minimum number of rows in a leaf or a bin, counted over all nodes of a round. With sample weights, a row whose weight is below a quarter of the mean weight counts as less than one row. Default: 20."
                           type: integer
                           minimum: 2
                           maximum: 1000000000
@@ -791,14 +791,14 @@ spec:
                               message: must be at least 0.001
                         histograms:
                           default: Masked
-                          description: "Masked: the hub sees only the sums of groups of nodes. Plain: the hub and edge controllers see each node's histograms, and can rebuild much of its binned rows from them. A campaign with zones, or with only two nodes, needs Plain. Default: Masked."
+                          description: "How nodes send their histograms, which are the per-bin sums that trees are grown from. Masked: the hub sees only the total of each group of nodes. Plain: the hub and edge controllers see each node's histograms, and can rebuild many of the node's rows to the precision of the bins. A campaign with zones, or with only two nodes, needs Plain. Default: Masked."
                           type: string
                           enum:
                             - Masked
                             - Plain
                         minMembers:
                           default: 3
-                          description: "Fewest nodes in a group that masks its histograms. Groups have at most 32. Default: 3."
+                          description: "Minimum number of nodes that mask their histograms together. A group has at most 32 nodes. Default: 3."
                           type: integer
                           minimum: 3
                           maximum: 32
@@ -806,7 +806,7 @@ spec:
                         - rule: self.histograms == 'Masked' || self.minMembers == 3
                           message: "plain histograms have no groups: remove minMembers"
                           fieldPath: .minMembers
-                      description: Parameters of type Trees. Each round adds one tree, or one per class if there are three or more.
+                      description: Settings for type Trees. Each round adds one tree. With three or more classes, it adds one tree per class.
                   x-kubernetes-validations:
                     - rule: "!has(self.container) || self.type == 'Container'"
                       message: container requires type Container
@@ -837,7 +837,7 @@ spec:
                             - Model
                           description: "SoftmaxCrossEntropy: one integer class per sample; the model outputs logits or their Softmax. BinaryCrossEntropy: labels 0 or 1; the model outputs logits or their Sigmoid. MeanSquaredError and Huber: float labels with the shape of the output. Model: the model outputs its own loss per sample; labels, if any, are further inputs."
                         huber:
-                          description: Parameters of type Huber.
+                          description: Settings for type Huber.
                           type: object
                           properties:
                             delta:
@@ -848,7 +848,7 @@ spec:
                               exclusiveMinimum: true
                               maximum: 1000000
                         model:
-                          description: Parameters of type Model.
+                          description: Settings for type Model.
                           type: object
                           properties:
                             output:
@@ -857,7 +857,7 @@ spec:
                               minLength: 1
                               maxLength: 512
                             labels:
-                              description: "Label inputs, in the order of the label columns. Default: those only the loss needs."
+                              description: "Label inputs, in the order of the label columns. Default: inputs that only the loss uses."
                               maxItems: 16
                               type: array
                               items:
@@ -901,7 +901,7 @@ spec:
                           exclusiveMinimum: true
                           maximum: 1000
                         sgd:
-                          description: Parameters of type SGD.
+                          description: Settings for type SGD.
                           type: object
                           properties:
                             momentum:
@@ -926,7 +926,7 @@ spec:
                               message: nesterov needs a momentum above 0
                               fieldPath: .nesterov
                         adam:
-                          description: Parameters of type Adam.
+                          description: Settings for type Adam.
                           type: object
                           properties:
                             beta1:
@@ -957,7 +957,7 @@ spec:
                               minimum: 0
                               maximum: 1
                         adamW:
-                          description: Parameters of type AdamW.
+                          description: Settings for type AdamW.
                           type: object
                           properties:
                             beta1:
@@ -988,7 +988,7 @@ spec:
                               minimum: 0
                               maximum: 1
                         adagrad:
-                          description: Parameters of type Adagrad.
+                          description: Settings for type Adagrad.
                           type: object
                           properties:
                             epsilon:
@@ -1011,7 +1011,7 @@ spec:
                               minimum: 0
                               maximum: 1
                         rmsProp:
-                          description: Parameters of type RMSProp.
+                          description: Settings for type RMSProp.
                           type: object
                           properties:
                             alpha:
@@ -1046,7 +1046,7 @@ spec:
                               minimum: 0
                               maximum: 1
                         yogi:
-                          description: Parameters of type Yogi.
+                          description: Settings for type Yogi.
                           type: object
                           properties:
                             beta1:
@@ -1108,7 +1108,7 @@ spec:
                           messageExpression: "'\"' + self.type + '\": yogi requires type Yogi'"
                           fieldPath: .yogi
                     schedule:
-                      description: Per-round multiplier of optimizer.learningRate. Cosine and Linear end at the last of spec.rounds. A round keeps the rate that it started with.
+                      description: Changes optimizer.learningRate from round to round. Cosine and Linear spread their decay over spec.rounds. The learning rate does not change within a round.
                       default: {}
                       type: object
                       properties:
@@ -1129,7 +1129,7 @@ spec:
                           minimum: 0
                           maximum: 100000
                         step:
-                          description: Parameters of type Step.
+                          description: Settings for type Step.
                           type: object
                           properties:
                             everyRounds:
@@ -1147,7 +1147,7 @@ spec:
                             - everyRounds
                             - factor
                         exponential:
-                          description: Parameters of type Exponential.
+                          description: Settings for type Exponential.
                           type: object
                           properties:
                             factor:
@@ -1159,23 +1159,23 @@ spec:
                           required:
                             - factor
                         cosine:
-                          description: Parameters of type Cosine.
+                          description: Settings for type Cosine.
                           type: object
                           properties:
                             minimumFactor:
                               default: 0
-                              description: "Learning rate multiplier to decay toward. The multiplier is 1 after warm-up and would reach this value one round after the last. Default: 0."
+                              description: "After the warm-up, the multiplier of the learning rate decays from 1 toward this value. It is still slightly above this value in the last round. Default: 0."
                               type: number
                               minimum: 0
                               maximum: 1
                               exclusiveMaximum: true
                         linear:
-                          description: Parameters of type Linear.
+                          description: Settings for type Linear.
                           type: object
                           properties:
                             minimumFactor:
                               default: 0
-                              description: "Learning rate multiplier to decay toward. The multiplier is 1 after warm-up and would reach this value one round after the last. Default: 0."
+                              description: "After the warm-up, the multiplier of the learning rate decays from 1 toward this value. It is still slightly above this value in the last round. Default: 0."
                               type: number
                               minimum: 0
                               maximum: 1
@@ -1207,56 +1207,56 @@ spec:
                           fieldPath: .type
                     epochs:
                       default: 1
-                      description: "Passes over a node's training samples per round. Under a Rows guarantee, one pass is 1 / samplingRate steps or, if minRows is set instead, minRows samples. Default: 1."
+                      description: "Number of passes over a node's training samples in each round. With a privacy guarantee of type Rows, one pass is 1 / samplingRate steps. If that guarantee sets minRows instead, one pass is minRows samples. Default: 1."
                       type: integer
                       minimum: 1
                       maximum: 1000
                     classWeights:
-                      description: "Sample weighting. Balanced gives every class the same total weight, so that rare classes are learned too. SquareRoot uses the square roots of those weights, which costs less accuracy. The EdgeModel's outputs must declare the classes; nodes report class counts before the first round. Default: Equal."
+                      description: "How samples are weighted by their class. Equal (the default): all samples weigh the same. Balanced: every class gets the same total weight, so that rare classes are learned too. SquareRoot: uses the square roots of the Balanced weights, and so loses less overall accuracy. The EdgeModel's outputs must declare the classes. Nodes report their class counts before the first round."
                       type: string
                       enum:
                         - Equal
                         - Balanced
                         - SquareRoot
                     storeClassWeights:
-                      description: If true, each version's metadata has a weight per class that says how much classWeights have inflated its scores. tributary predict, the charts of a simulation and twins use these weights to show real probabilities. The hub measures the weights on the held-out samples, so nodes also send score histograms, as they do for auc. The predicted class and an agent's scores stay the same. The weights reveal the share of each class.
+                      description: classWeights inflate the scores of rare classes. If this field is true, each version's metadata stores a weight per class that says by how much. `tributary predict`, a simulation's charts and twins use the stored weights to correct the scores to real probabilities. The predicted class does not change, and agents still return uncorrected scores. To measure the weights, the hub needs histograms of the nodes' held-out scores, as it does for the metric auc. The stored weights reveal each class's share of the data.
                       type: boolean
                     augmentation:
                       type: object
                       properties:
                         horizontalFlip:
-                          description: "Images: mirrors half of the samples, and their masks."
+                          description: Mirrors half of the images, and their label masks.
                           type: boolean
                         randomCropPixels:
-                          description: "Images: moves the crop by up to this many pixels in each direction. Beyond the image, its edge is repeated."
+                          description: "Images: shifts the crop by up to this many pixels in each direction. Where the crop leaves the image, the image's edge pixels are repeated."
                           type: integer
                           minimum: 1
                           maximum: 256
                         brightness:
-                          description: "Images: 0.2 multiplies the pixels by a factor from 0.8 to 1.2."
+                          description: "Images: varies the brightness. For example, 0.2 multiplies the pixels by 0.8 to 1.2."
                           type: number
                           minimum: 0
                           exclusiveMinimum: true
                           maximum: 1
                         contrast:
-                          description: "Images: 0.2 multiplies the pixels' distance from the mean gray by a factor from 0.8 to 1.2."
+                          description: "Images: varies the contrast. For example, 0.2 multiplies each pixel's distance from the mean gray by 0.8 to 1.2."
                           type: number
                           minimum: 0
                           exclusiveMinimum: true
                           maximum: 1
                         shiftSeconds:
-                          description: "Audio: moves the recording by up to this time in either direction, and fills with silence."
+                          description: "Audio: shifts the recording by up to this time in either direction. Silence fills the gap."
                           type: number
                           minimum: 0
                           exclusiveMinimum: true
                           maximum: 86400
                         gainDecibels:
-                          description: "Audio: changes the level by up to this much, up or down."
+                          description: "Audio: raises or lowers the volume by up to this many decibels."
                           type: number
                           minimum: 0
                           exclusiveMinimum: true
                           maximum: 40
-                      description: Random changes to training samples, drawn from the seed. They apply in the order of these fields, before normalization. Evaluation uses none. With any change other than horizontalFlip, training cannot cache the features of a frozen backbone.
+                      description: "Random changes to the training samples, drawn with training.seed. They apply before normalization, in this order: flip, crop, brightness and contrast for images, or shift and gain for audio. Evaluation uses unchanged samples. With any change other than horizontalFlip, training cannot cache the output of the model's frozen first layers (its backbone)."
                     gradientClipping:
                       type: object
                       properties:
@@ -1277,12 +1277,12 @@ spec:
                         - maximum
                       description: Clips the gradient of each step.
                     output:
-                      description: Model output to train and evaluate; optional if there is only one. Parameters used only by other outputs are unchanged, and published versions keep all outputs. With loss.type Model, it names the prediction that the metrics are computed from.
+                      description: The model output to train and evaluate. Optional if the model has only one. Training does not change the parameters that only other outputs use, and published versions keep all outputs. With loss.type Model, this field names the output that the metrics are computed from.
                       type: string
                       minLength: 1
                       maxLength: 512
                     frozenParameters:
-                      description: "Parameters that are not trained: initializer names, framework names, or patterns with * as a wildcard, such as body.* for a layer."
+                      description: Parameters that are not trained. Each entry is the name of an ONNX initializer, a parameter's name in your framework, or a pattern with * as a wildcard, such as body.* for a layer.
                       minItems: 1
                       maxItems: 256
                       type: array
@@ -1342,18 +1342,18 @@ spec:
                         - type
                       description: Fine-tunes a large model by training and transferring only small adapters. Nodes download the base weights once; published versions have the adapters merged in.
                     memoryLimit:
-                      description: Memory limit for training, excluding the samples and the process itself, such as 64Mi. To meet it, the compiler may run one step per call, recompute activations or split the batch. A model that cannot fit is rejected.
+                      description: Memory that training may use, such as 64Mi. The samples and the process itself need memory on top of this. To meet the limit, the hub may compile slower training graphs, for example ones that recompute activations or split the batch. A model that still does not fit is rejected.
                       x-kubernetes-int-or-string: true
                       pattern: ^([0-9]+|[0-9]+\.[0-9]+)(m|k|Ki|M|Mi|G|Gi|T|Ti)?$
                     batchSize:
                       default: 32
-                      description: "Samples per optimizer step. With privacy.guarantee.rows.samplingRate, each step divides its summed gradients by this number, so set it to samplingRate times the training samples (or groups) of an average node. Default: 32."
+                      description: "Samples per optimizer step. If privacy.guarantee.rows.samplingRate is set, that rate decides the size of a batch, and batchSize only divides the batch's summed gradients. In that case, set batchSize to samplingRate times an average node's number of training samples (or groups). Default: 32."
                       type: integer
                       minimum: 1
                       maximum: 65536
                     threads:
                       default: 1
-                      description: "CPU threads per training pod; template.resources should request as many CPUs. If a step is long enough, threads split the batch. They parallelize individual operators instead, which gains less, if gradientClipping is set, if memory is short, or if a model for tables trains BatchNormalization. The same thread count gives bit-identical results on the same kind of processor; x64 and ARM64 round differently. Default: 1."
+                      description: "CPU threads per training pod. Request as many CPUs in template.resources. If a training step takes long enough, each thread processes a part of the batch. In three cases, the threads instead share the work of each ONNX operator, which is less effective: gradientClipping is set, memory is short, or a model for tables trains BatchNormalization. Results are bit-identical for the same thread count and processor type, but differ between x64 and ARM64. Default: 1."
                       type: integer
                       minimum: 1
                       maximum: 64
@@ -1366,7 +1366,7 @@ spec:
                         - Auto
                     seed:
                       default: 0
-                      description: "Seed for all randomness in the campaign: participants, shuffling, dropout and the Random split. Default: 0."
+                      description: "Seed for the campaign's random choices: the selection of participants, shuffling, dropout and the Random split. Default: 0."
                       type: integer
                       minimum: 0
                       maximum: 2147483647
@@ -1374,7 +1374,7 @@ spec:
                     - rule: "!has(self.adapters) || !has(self.frozenParameters)"
                       message: "adapters freeze everything except adapters.alsoTrain: remove frozenParameters"
                       fieldPath: .frozenParameters
-                  description: Local training settings. Required to train with the built-in engine. A container trainer receives loss, optimizer, the scheduled learning rate, epochs, batchSize and seed. Task Evaluation may set loss, output, batchSize, threads and seed. Immutable.
+                  description: Settings for training on the nodes. Required to train with the built-in engine. A container trainer receives only loss, optimizer, epochs, batchSize, seed and the round's learning rate. With task.type Evaluation, you may set only loss, output, batchSize, threads and seed. Immutable.
                 evaluation:
                   description: "Federated evaluation: each node evaluates the merged model on its local held-out samples. Immutable."
                   default: {}
@@ -1390,7 +1390,7 @@ spec:
                       exclusiveMaximum: true
                     split:
                       default: Tail
-                      description: "Tail: hold out the last rows (the newest, if there is a time column), as time series require. Random: hold out rows drawn with the seed. Stratified: like Random, with the same fraction of each class; needs one class label per sample, and no windows or reread. Groups: hold out whole groups of the data set, such as patients, drawn with the seed; needs groupBy, and no reread. Default: Tail."
+                      description: "Which rows are held out. Tail: the last rows, or the newest if there is a time column. Time series need this split. Random: rows drawn with the seed. Stratified: like Random, but the same fraction of each class. It needs one class label per sample, and does not work with time windows or with data that is reread in each round. Groups: whole groups, such as patients, drawn with the seed. It needs the data set's groupBy, and does not work with data that is reread. Default: Tail."
                       type: string
                       enum:
                         - Tail
@@ -1398,7 +1398,7 @@ spec:
                         - Stratified
                         - Groups
                     metrics:
-                      description: "Metrics to compute; docs/kinds/federatedround.md#metrics defines them. until.metric is always added. Default: all that suit the model, except auc and averagePrecision. With a container trainer, these metrics are computed from the statistics that the trainer sends. Nodes forward those statistics only if this field is set."
+                      description: "Metrics to compute, in addition to until.metric. docs/kinds/federatedround.md#metrics defines them. Default: all that suit the model, except auc and averagePrecision. A container trainer must send statistics, such as counts and sums, from which the hub computes these metrics. Nodes forward a trainer's statistics only if this field is set."
                       minItems: 1
                       maxItems: 16
                       type: array
@@ -1458,7 +1458,7 @@ spec:
                             - GeometricMedian
                             - NormClipping
                         fedAvgM:
-                          description: Parameters of type FedAvgM.
+                          description: Settings for type FedAvgM.
                           type: object
                           properties:
                             serverLearningRate:
@@ -1476,7 +1476,7 @@ spec:
                               maximum: 1
                               exclusiveMaximum: true
                         fedAdagrad:
-                          description: Parameters of type FedAdagrad.
+                          description: Settings for type FedAdagrad.
                           type: object
                           properties:
                             serverLearningRate:
@@ -1494,7 +1494,7 @@ spec:
                               exclusiveMinimum: true
                               maximum: 1
                         fedAdam:
-                          description: Parameters of type FedAdam.
+                          description: Settings for type FedAdam.
                           type: object
                           properties:
                             serverLearningRate:
@@ -1526,7 +1526,7 @@ spec:
                               exclusiveMinimum: true
                               maximum: 1
                         fedYogi:
-                          description: Parameters of type FedYogi.
+                          description: Settings for type FedYogi.
                           type: object
                           properties:
                             serverLearningRate:
@@ -1558,7 +1558,7 @@ spec:
                               exclusiveMinimum: true
                               maximum: 1
                         fedProx:
-                          description: Parameters of type FedProx.
+                          description: Settings for type FedProx.
                           type: object
                           properties:
                             mu:
@@ -1569,7 +1569,7 @@ spec:
                           required:
                             - mu
                         scaffold:
-                          description: Parameters of type Scaffold.
+                          description: Settings for type Scaffold.
                           type: object
                           properties:
                             serverLearningRate:
@@ -1580,7 +1580,7 @@ spec:
                               exclusiveMinimum: true
                               maximum: 1000000
                         qFedAvg:
-                          description: Parameters of type QFedAvg.
+                          description: Settings for type QFedAvg.
                           type: object
                           properties:
                             q:
@@ -1591,7 +1591,7 @@ spec:
                           required:
                             - q
                         fedDyn:
-                          description: Parameters of type FedDyn.
+                          description: Settings for type FedDyn.
                           type: object
                           properties:
                             alpha:
@@ -1603,7 +1603,7 @@ spec:
                           required:
                             - alpha
                         fedBuff:
-                          description: Parameters of type FedBuff.
+                          description: Settings for type FedBuff.
                           type: object
                           properties:
                             bufferSize:
@@ -1627,7 +1627,7 @@ spec:
                           required:
                             - bufferSize
                         trimmedMean:
-                          description: Parameters of type TrimmedMean.
+                          description: Settings for type TrimmedMean.
                           type: object
                           properties:
                             trimmed:
@@ -1638,7 +1638,7 @@ spec:
                           required:
                             - trimmed
                         krum:
-                          description: Parameters of type Krum.
+                          description: Settings for type Krum.
                           type: object
                           properties:
                             byzantine:
@@ -1649,7 +1649,7 @@ spec:
                           required:
                             - byzantine
                         multiKrum:
-                          description: Parameters of type MultiKrum.
+                          description: Settings for type MultiKrum.
                           type: object
                           properties:
                             byzantine:
@@ -1666,7 +1666,7 @@ spec:
                             - byzantine
                             - selected
                         bulyan:
-                          description: Parameters of type Bulyan.
+                          description: Settings for type Bulyan.
                           type: object
                           properties:
                             byzantine:
@@ -1677,7 +1677,7 @@ spec:
                           required:
                             - byzantine
                         geometricMedian:
-                          description: Parameters of type GeometricMedian.
+                          description: Settings for type GeometricMedian.
                           type: object
                           properties:
                             maxIterations:
@@ -1694,7 +1694,7 @@ spec:
                               maximum: 1
                               exclusiveMaximum: true
                         normClipping:
-                          description: Parameters of type NormClipping.
+                          description: Settings for type NormClipping.
                           type: object
                           properties:
                             byzantine:
@@ -1817,7 +1817,7 @@ spec:
                             - Fixed
                           description: "Adaptive: the norm follows a quantile of the norms of the updates (Andrew et al. 2021). Fixed: the same norm in every round."
                         adaptive:
-                          description: Parameters of type Adaptive.
+                          description: Settings for type Adaptive.
                           type: object
                           properties:
                             initialNorm:
@@ -1836,7 +1836,7 @@ spec:
                               maximum: 1
                               exclusiveMaximum: true
                         fixed:
-                          description: Parameters of type Fixed.
+                          description: Settings for type Fixed.
                           type: object
                           properties:
                             maximumNorm:
@@ -1844,7 +1844,7 @@ spec:
                               minimum: 0
                               exclusiveMinimum: true
                               maximum: 1000000000
-                              description: L2 norm, over the trained values, to scale updates down to.
+                              description: Maximum L2 norm of an update, over all trained values.
                           required:
                             - maximumNorm
                       required:
@@ -1862,9 +1862,9 @@ spec:
                           message: type Fixed requires fixed
                           messageExpression: "'\"' + self.type + '\": type Fixed requires fixed'"
                           fieldPath: .type
-                      description: "Scales each update down to a norm, which limits the influence of one node. The norm covers running statistics too. A late update is clipped with the norm of its own round. Default: no clipping."
+                      description: "Limits the influence of one node by scaling large updates down to a maximum norm. The norm is computed over the whole update, including running statistics such as those of BatchNormalization. A late update is clipped to the maximum of the round that it was trained for. Default: no clipping."
                     maxSamples:
-                      description: Limits an update's weight in the merge. If a node claims more samples than this, only this many count. Unlimited if unset.
+                      description: Limits an update's weight in the merge, which is its number of samples. If a node reports more samples than this, only this many count. Unlimited if unset.
                       type: integer
                       minimum: 1
                       maximum: 1000000000
@@ -1879,13 +1879,13 @@ spec:
                           enum:
                             - Nodes
                             - Rows
-                          description: "Nodes: protects all data of one node; the hub adds the noise and is trusted; for about 100 nodes or more. Rows: protects one sample or group, also from the hub; each node trains with DP-SGD."
+                          description: "Nodes: protects all data of one node. The hub adds the noise, so you must trust the hub. This type suits campaigns with about 100 nodes or more. Rows: protects one sample or group, even from the hub. Each node adds the noise itself while it trains (DP-SGD)."
                         epsilon:
                           type: number
                           minimum: 0
                           exclusiveMinimum: true
                           maximum: 100
-                          description: Privacy loss after maxRounds rounds. A lower value needs more noise.
+                          description: Privacy loss after maxRounds rounds. Lower means more noise.
                         delta:
                           type: number
                           minimum: 0
@@ -1895,14 +1895,14 @@ spec:
                           x-kubernetes-validations:
                             - rule: self <= 0.001
                               message: must be at most 0.001
-                          description: Probability that the bound fails. Choose it well below 1 / the number of nodes or rows.
+                          description: Probability that the privacy loss exceeds epsilon. Choose it well below 1 / N, where N is the number of protected nodes or rows.
                         maxRounds:
                           type: integer
                           minimum: 1
                           maximum: 10000
-                          description: Rounds that the noise is calibrated for. spec.rounds cannot exceed it.
+                          description: Number of rounds that the noise is calibrated for. spec.rounds cannot exceed it.
                         maxMetric:
-                          description: Upper bound on each value that enters the metric; values are clamped to 0…maxMetric. A campaign with a guarantee reports only one metric. If maxMetric is set, that metric is until.metric, or else loss. If unset, it is accuracy.
+                          description: Noise can hide only a bounded metric, so each value that the metric averages is clamped to the range from 0 to maxMetric. A campaign with a guarantee reports only one metric. Without maxMetric, it reports accuracy. With maxMetric, it reports until.metric, or loss if spec.until is unset.
                           type: number
                           minimum: 0
                           exclusiveMinimum: true
@@ -1912,19 +1912,19 @@ spec:
                           properties:
                             maximumNorm:
                               default: 1
-                              description: "L2 norm that the gradient of each sample or group is scaled down to. Default: 1."
+                              description: "Maximum L2 norm of the gradient of one sample or group. Larger gradients are scaled down. Default: 1."
                               type: number
                               minimum: 0
                               exclusiveMinimum: true
                               maximum: 1000000000
                             samplingRate:
-                              description: Share of a node's samples or groups in each step. A round has training.epochs / samplingRate steps. Every node divides a step's summed gradients by training.batchSize, so a node with more samples moves the model further. Nodes need no minimum number of samples.
+                              description: Share of a node's samples (or groups) that each training step uses. A round has training.epochs / samplingRate steps. All nodes divide a step's summed gradients by the same number, training.batchSize. A node with more samples therefore changes the model more. Unlike minRows, this field requires no minimum number of samples.
                               type: number
                               minimum: 0
                               exclusiveMinimum: true
                               maximum: 1
                             groupBy:
-                              description: Protects all rows of a group at a node, such as a patient, instead of one row. It must equal the data set's groupBy, and needs samplingRate. The released metric is then a mean over groups.
+                              description: Columns that identify a group of rows, such as a patient's ID. The guarantee then protects all of a group's rows on a node, instead of one row. The list must equal the data set's groupBy, and requires samplingRate. The campaign's metric is then a mean over groups.
                               minItems: 1
                               maxItems: 8
                               type: array
@@ -1934,7 +1934,7 @@ spec:
                                 maxLength: 256
                               x-kubernetes-list-type: atomic
                             minRows:
-                              description: Older alternative to samplingRate. Every node is treated as if it had this many training samples, not counting held-out ones. A node with fewer fails with DatasetTooSmall. A higher value needs less noise.
+                              description: An older alternative to samplingRate. The noise is computed as if every node had this many training samples, not counting held-out ones. A node with fewer samples fails with DatasetTooSmall. A higher value needs less noise.
                               type: integer
                               minimum: 2
                               maximum: 1000000000
@@ -1947,7 +1947,7 @@ spec:
                             - rule: "!has(self.groupBy) || has(self.samplingRate)"
                               message: groupBy needs samplingRate in place of minRows
                               fieldPath: .groupBy
-                          description: Parameters of type Rows.
+                          description: Settings for type Rows.
                       required:
                         - type
                         - epsilon
@@ -1968,18 +1968,18 @@ spec:
                       properties:
                         minMembers:
                           default: 5
-                          description: "Fewest nodes in a group. Groups have at most 32. Default: 5."
+                          description: "Minimum group size. The maximum is 32 nodes. Default: 5."
                           type: integer
                           minimum: 3
                           maximum: 32
                         maxChange:
                           default: 1
-                          description: "Largest change of one parameter in a round that can be encoded. With aggregation.clipping, the clipping norm applies instead. Default: 1."
+                          description: "Largest change of one parameter that a masked update can hold. Larger changes are cut to this value. If aggregation.clipping is set, the clipping norm is the limit instead. Default: 1."
                           type: number
                           minimum: 0
                           exclusiveMinimum: true
                           maximum: 1000000000
-                      description: Nodes mask their updates, so that the hub sees only the sums of groups.
+                      description: Groups of nodes mask their updates, so that the hub sees only the sum of each group's updates.
                   x-kubernetes-validations:
                     - rule: has(self.guarantee) || has(self.secureAggregation)
                       message: privacy requires guarantee, secureAggregation or both
@@ -1990,7 +1990,7 @@ spec:
                   type: object
                   properties:
                     upload:
-                      description: From the nodes to the hub.
+                      description: How nodes send their updates to the hub.
                       default: {}
                       type: object
                       properties:
@@ -2011,27 +2011,27 @@ spec:
                                 - TopK
                                 - SparseTernary
                             int8:
-                              description: Parameters of type Int8.
+                              description: Settings for type Int8.
                               type: object
                               properties:
                                 rank:
                                   default: 16
-                                  description: "Maximum rank of the low-rank approximation that is encoded separately for each matrix. 0 disables it. Default: 16."
+                                  description: "Before it quantizes a matrix, the codec splits off a low-rank approximation and encodes that separately. This is the approximation's maximum rank. 0 disables the step. Default: 16."
                                   type: integer
                                   minimum: 0
                                   maximum: 32
                             int4:
-                              description: Parameters of type Int4.
+                              description: Settings for type Int4.
                               type: object
                               properties:
                                 rank:
                                   default: 16
-                                  description: "Maximum rank of the low-rank approximation that is encoded separately for each matrix. 0 disables it. Default: 16."
+                                  description: "Before it quantizes a matrix, the codec splits off a low-rank approximation and encodes that separately. This is the approximation's maximum rank. 0 disables the step. Default: 16."
                                   type: integer
                                   minimum: 0
                                   maximum: 32
                             topK:
-                              description: Parameters of type TopK.
+                              description: Settings for type TopK.
                               type: object
                               properties:
                                 fraction:
@@ -2046,7 +2046,7 @@ spec:
                                   maximum: 1
                                   exclusiveMaximum: true
                             sparseTernary:
-                              description: Parameters of type SparseTernary.
+                              description: Settings for type SparseTernary.
                               type: object
                               properties:
                                 fraction:
@@ -2090,13 +2090,13 @@ spec:
                           message: "Float32 is exact: there is no error to feed back"
                           fieldPath: .errorFeedback
                     download:
-                      description: From the hub to the nodes.
+                      description: How nodes get parameters from the hub.
                       default: {}
                       type: object
                       properties:
                         type:
                           default: Full
-                          description: "Full: nodes download all parameters. Delta: nodes that have the previous round's parameters download a lossless delta, one half to two thirds of the full size. Int8 and Int4: the hub quantizes each round's change, with a relative error of about 0.015 and 0.1, and compensates for the error in the next round; nodes that have the parameters of a recent round download one small delta per round since then. The last round is quantized against the previous version, so agents also download a small delta, and the reported metrics are those of the quantized model. All types except Full add a little processing time per round on the hub. Default: Full."
+                          description: "How nodes download the parameters. Full: they download all parameters in each round. Delta: a node that has the previous round's parameters downloads a lossless difference, which is one half to two thirds of the full size. Int8 and Int4: the hub quantizes each round's change, with a relative error of about 0.015 (Int8) or 0.1 (Int4), and corrects that error in the next round. A node that has the parameters of a recent round downloads only the changes since then. After the last round, the hub quantizes the whole change since the model's previous version, so that agents also have a small download. The reported metrics describe this quantized model. All types except Full cost the hub a little time in each round. Default: Full."
                           type: string
                           enum:
                             - Full
@@ -2104,7 +2104,7 @@ spec:
                             - Int8
                             - Int4
                     linkFraction:
-                      description: Share of a node's link, as its DeviceProfile declares it, that the campaign may use. All uploads together get this share of the upload rate, and each download gets this share of the download rate. The limit is never below 1 KiB/s. An edge controller has its node's limit or, if that node does not train, the lowest limit in its zone. Unlimited if unset.
+                      description: Share of a node's bandwidth that the campaign may use. The node's DeviceProfile declares that bandwidth. All of a node's uploads together get this share of the upload rate. Each download gets this share of the download rate. The limit is never below 1 KiB/s. An edge controller has the same limit as its node. If that node does not train, the controller has the lowest limit in its zone. Unlimited if unset.
                       type: number
                       minimum: 0
                       exclusiveMinimum: true
@@ -2113,35 +2113,35 @@ spec:
                         - rule: self >= 0.001
                           message: must be from 0.001 to 1
                 survey:
-                  description: Before the first round, nodes report their sample count and each column's mean and standard deviation, if the EdgeModel needs them for scaling or imputation. Immutable.
+                  description: Settings of the survey, in which nodes report their sample count and each column's mean and standard deviation. The survey runs before the first round if the EdgeModel needs these figures to scale values or to fill in missing ones. Immutable.
                   default: {}
                   type: object
                   properties:
                     minSamples:
                       default: 20
-                      description: "A node reports statistics only if it has this many samples, and only for columns with this many values. It counts rows, not people. A mean of few values would reveal too much. Default: 20."
+                      description: "A node reports statistics only if it has at least this many samples, because a mean of few values would reveal too much. It also leaves out each column that has fewer values than this. The limit counts rows, not people. Default: 20."
                       type: integer
                       minimum: 2
                       maximum: 1000000
                 hierarchy:
-                  description: Aggregation topology. type and zones.nodeLabel are immutable.
+                  description: Whether updates go through zones to the hub. `type` and zones.nodeLabel are immutable.
                   default: {}
                   type: object
                   properties:
                     type:
                       default: Flat
-                      description: "Flat: all nodes send updates to the hub. Zones: nodes send them to the edge controller of their zone, which merges them and forwards one intermediate update. Default: Flat."
+                      description: "Flat: all nodes send their updates to the hub. Zones: nodes send their updates to the edge controller of their zone, which forwards only their weighted sum. Default: Flat."
                       type: string
                       enum:
                         - Flat
                         - Zones
                     zones:
-                      description: Parameters of type Zones.
+                      description: Settings for type Zones.
                       type: object
                       properties:
                         nodeLabel:
                           default: topology.kubernetes.io/zone
-                          description: "Node label whose value is the zone. Nodes without a value connect directly to the hub. Immutable. Default: topology.kubernetes.io/zone."
+                          description: "Node label whose value names the node's zone. Nodes without such a value connect directly to the hub. Immutable. Default: topology.kubernetes.io/zone."
                           type: string
                           maxLength: 317
                           x-kubernetes-validations:
@@ -2150,14 +2150,14 @@ spec:
                               messageExpression: "'\"' + self + '\": must be a label key such as site or example.com/site'"
                         minUpdates:
                           default: 1
-                          description: "Quorum of a zone: a number of updates, or a percentage (rounded up) of its selected nodes, capped at the number selected. A zone below quorum at its deadline sends nothing; with lateUpdates Carry or Discount its updates count in a later round. Default: 1."
+                          description: "Quorum of a zone: a number of updates, or a percentage (rounded up) of the zone's nodes that were selected for the round. The quorum never exceeds the number of these nodes. A zone that misses its quorum at its deadline sends nothing. With lateUpdates Carry or Discount, the zone's updates then count in a later round. Default: 1."
                           x-kubernetes-int-or-string: true
                           x-kubernetes-validations:
                             - rule: "type(self) == int ? int(self) >= 1 && int(self) <= 10000 : string(self).matches(r'^([1-9][0-9]?|100)%$')"
                               message: must be a number from 1 to 10000, or a percentage from 1% to 100%
                               messageExpression: "'\"' + string(self) + '\": must be a number from 1 to 10000, or a percentage from 1% to 100%'"
                         deadlineSeconds:
-                          description: Seconds from the start of a round until a zone closes with the updates received so far. Must be less than completion.deadlineSeconds, to leave time for the upload. Defaults to 80 % of it.
+                          description: "Seconds from the start of a round until a zone closes with the updates received so far. Must be less than completion.deadlineSeconds, so that the zone has time to upload its sum. Default: 80 % of completion.deadlineSeconds."
                           type: integer
                           minimum: 1
                           maximum: 604799
@@ -2167,7 +2167,7 @@ spec:
                           type: object
                           properties:
                             nodeSelector:
-                              description: Nodes that may run the controller of their zone. If unset, any node in the zone, even one that does not train.
+                              description: Selects the nodes that may run their zone's edge controller. If unset, any node in the zone may run it, even a node that does not train.
                               type: object
                               properties:
                                 matchLabels:
@@ -2225,7 +2225,7 @@ spec:
                                       - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                                         message: operators In and NotIn require values; Exists and DoesNotExist must have none
                             port:
-                              description: Host port on which the controller listens. If unset, it picks and announces a free port. With a fixed port, a node can run only one controller at a time.
+                              description: Host port on which the edge controller listens. If unset, the controller picks a free port and announces it. With a fixed port, a node can run only one controller at a time.
                               type: integer
                               minimum: 1024
                               maximum: 65535
@@ -2267,7 +2267,7 @@ spec:
                                   message: requests.memory must not exceed limits.memory
                                   fieldPath: .requests
                             priorityClassName:
-                              description: PriorityClass of the controllers, on which their zones' updates depend. If unset, the cluster's default applies.
+                              description: PriorityClass of the edge controllers' pods. All updates of a zone pass through its controller. If unset, the cluster's default applies.
                               type: string
                               maxLength: 253
                               x-kubernetes-validations:
@@ -2276,13 +2276,13 @@ spec:
                                   messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
                             lostAfterSeconds:
                               default: 60
-                              description: "A controller counts as lost after this many seconds in which its node is not Ready and it is disconnected from the hub. Kubernetes needs about 50 s to notice an unreachable node. A deleted node is lost immediately. A pod that cannot start (image pull failure, crash loop) gets the same timeout, but at least a minute. That timeout doubles with each new placement, up to an hour. Default: 60."
+                              description: "Seconds after which an edge controller counts as lost. The time runs while its node is not Ready and the controller is also disconnected from the hub. Kubernetes first needs about 50 s to notice an unreachable node. If the node is deleted, the controller is lost at once. A controller whose pod cannot start, for example in a crash loop, gets the same time but at least a minute. This time to start doubles with each new controller of the zone, up to an hour. Default: 60."
                               type: integer
                               minimum: 0
                               maximum: 604800
                             whenLost:
                               default: Replace
-                              description: "Replace: move the controller to another node in the zone, if any. UseHub: the nodes connect directly to the hub until it is back. Default: Replace."
+                              description: "What happens when an edge controller is lost. Replace: it moves to another node in the zone, if there is one. UseHub: the zone's nodes connect directly to the hub until the controller is back. Default: Replace."
                               type: string
                               enum:
                                 - Replace
@@ -2294,7 +2294,7 @@ spec:
                       fieldPath: .zones
                 lateUpdates:
                   default: Drop
-                  description: "Handling of updates that arrive after their round closed. Drop: discard them; nodes abandon training for a closed round. Carry: count them in the next open round, up to 9 rounds later; nodes keep training. Discount: like Carry, with the weight divided by sqrt(1 + rounds late). Immutable. Default: Drop."
+                  description: "What happens to an update that arrives after its round has closed. Drop: the update is discarded, and nodes stop training when their round closes. Carry: nodes keep training, and the update counts in the next open round if it is at most 9 rounds late. Discount: like Carry, but the update's weight is divided by sqrt(1 + number of rounds that it is late). Immutable. Default: Drop."
                   type: string
                   enum:
                     - Drop
@@ -2310,7 +2310,7 @@ spec:
                         - Ditto
                       description: "LocalParameters: some parameters stay on each node and are not merged (FedPer, FedBN). Ditto: each node also trains a personal model that is regularized toward the global model."
                     localParameters:
-                      description: Parameters of type LocalParameters.
+                      description: Settings for type LocalParameters.
                       type: object
                       properties:
                         names:
@@ -2326,7 +2326,7 @@ spec:
                       required:
                         - names
                     ditto:
-                      description: Parameters of type Ditto.
+                      description: Settings for type Ditto.
                       type: object
                       properties:
                         lambda:
@@ -2338,7 +2338,7 @@ spec:
                       required:
                         - lambda
                     serve:
-                      description: "The model that agents serve for this campaign's versions. Global (if omitted): the published file. Personalized: the published file with the node's own parameters, which stay on the node; nodes without any serve the global model."
+                      description: "Which model the agents serve for this campaign's versions. Global (the default): the published file. Personalized: each agent inserts its node's own parameters into the published file. These parameters never leave the node. A node that has none serves the global model."
                       type: string
                       enum:
                         - Global
@@ -2362,7 +2362,7 @@ spec:
                       message: type Ditto requires ditto
                       messageExpression: "'\"' + self.type + '\": type Ditto requires ditto'"
                       fieldPath: .type
-                  description: Trains a personalized model on each node. Metrics then refer to these models; the global model is published. Immutable.
+                  description: Trains a personalized model on each node. The campaign's metrics then describe the personalized models, but the published version is the global model. Immutable.
                 until:
                   type: object
                   properties:
@@ -2373,7 +2373,7 @@ spec:
                         - rule: self.matches(r'^[A-Za-z][A-Za-z0-9_./@-]*$')
                           message: "must be a metric name: a letter, then letters, digits, _, ., /, @ and -"
                           messageExpression: "'\"' + self + '\": must be a metric name: a letter, then letters, digits, _, ., /, @ and -'"
-                      description: "Evaluation metric: loss, accuracy, meanAbsoluteError, meanSquaredError, balancedAccuracy, macroF1, auc, averagePrecision, meanIoU, dice, rootMeanSquaredError, r2, or one that trainer.container.metrics declares. docs/kinds/federatedround.md#metrics defines them and says which apply to a loss."
+                      description: "The metric to watch: loss, accuracy, meanAbsoluteError, meanSquaredError, balancedAccuracy, macroF1, auc, averagePrecision, meanIoU, dice, rootMeanSquaredError, r2, or one that trainer.container.metrics declares. docs/kinds/federatedround.md#metrics defines the metrics and says which models each one suits."
                     atLeast:
                       description: Stop after the first round whose metric is at least this value.
                       type: number
@@ -2393,7 +2393,7 @@ spec:
                   description: Stops the campaign early when a metric reaches its target or stops improving.
                 publish:
                   default: OnCompletion
-                  description: "When the merged model becomes a new version of the EdgeModel. BestRound: on completion, the round with the best until.metric, or else the lowest loss. Default: OnCompletion."
+                  description: "When the merged model is published as a new version of the EdgeModel. BestRound: when the campaign completes, it publishes the round with the best until.metric. If `until` is unset, that is the round with the lowest loss. Default: OnCompletion."
                   type: string
                   enum:
                     - OnCompletion
@@ -2446,7 +2446,7 @@ spec:
                       default:
                         - key: node-role.kubernetes.io/edge
                           operator: Exists
-                      description: Tolerations of the training pods. The operator adds those for unreachable and not-ready nodes.
+                      description: Tolerations of the training pods. The operator adds tolerations for unreachable and not-ready nodes.
                       maxItems: 32
                       type: array
                       items:
@@ -3040,11 +3040,11 @@ spec:
                   type: integer
                   minimum: -1
                 observedUid:
-                  description: UID of the object that the status was written for. It differs after a restore from a backup.
+                  description: UID of the FederatedRound that this status was written for. After a restore from a backup, it differs from metadata.uid.
                   type: string
                   maxLength: 64
                 restarted:
-                  description: Why the campaign restarted from round 1. Set only if it was restored before it ended.
+                  description: Why the campaign restarted from round 1. Set only after a restore from a backup.
                   type: string
                   maxLength: 256
                 task:
@@ -3082,7 +3082,7 @@ spec:
                     wanted:
                       type: integer
                       minimum: 0
-                      description: "Updates that the current round expects: one per selected node. With overProvision, this is perRound. With FedBuff, it is the buffer size."
+                      description: Number of updates that the current round expects, normally one per selected node. With overProvision, it expects perRound updates. With FedBuff, it expects bufferSize updates.
                     late:
                       description: Late updates. Omitted if there are none.
                       type: object
@@ -3090,11 +3090,11 @@ spec:
                         counted:
                           type: integer
                           minimum: 0
-                          description: Updates in this round that were trained from the parameters of an earlier round.
+                          description: Number of updates that were trained for an earlier round but count in this one.
                         dropped:
                           type: integer
                           minimum: 0
-                          description: Nodes that submitted an update, or were still training, after it could no longer count.
+                          description: Number of nodes whose update came too late to count, or was still being trained then.
                       required:
                         - counted
                         - dropped
@@ -3102,23 +3102,23 @@ spec:
                     - received
                     - wanted
                 updatesProgress:
-                  description: "UPDATES column: received and expected."
+                  description: "UPDATES column: updates received/expected."
                   type: string
                   maxLength: 32
                 attempt:
-                  description: Attempt at the current round, from 1.
+                  description: Number of the round's current attempt, from 1.
                   type: integer
                   minimum: 0
                 waitingSince:
-                  description: Time since which the campaign has been waiting for its model or for nodes, if it is.
+                  description: When the campaign began to wait for its model or for nodes. Omitted if it is not waiting.
                   type: string
                   format: date-time
                 waitedSeconds:
-                  description: Seconds that had counted toward startDeadlineSeconds when its clock last stopped. The clock stops while the campaign waits for a window, a data allowance or battery charge.
+                  description: Seconds of waiting that already count toward startDeadlineSeconds, not including the time since waitingSince. Waiting for a time window, a data allowance or battery charge does not count.
                   type: integer
                   minimum: 0
                 nextStart:
-                  description: Earliest start of the next round, while the campaign waits for a window or a data allowance.
+                  description: The earliest time at which the next round can start. Set only while the campaign waits for a time window or for a node's daily data allowance.
                   type: string
                   format: date-time
                 roundDeadline:
@@ -3126,7 +3126,7 @@ spec:
                   type: string
                   format: date-time
                 metric:
-                  description: "METRIC column: the metric of the last finished round. If the campaign has published its best round, or its last round before training diverged, the column shows that round instead."
+                  description: "METRIC column: the metric of the last finished round. If the campaign published an earlier round, because that was the best round or training diverged after it, the column shows the published round."
                   type: string
                   maxLength: 32
                 metricName:
@@ -3134,7 +3134,7 @@ spec:
                   type: string
                   maxLength: 63
                 metricCoverage:
-                  description: "COVERAGE column: nodes that METRIC covers, out of the eligible ones. Omitted if it covers all."
+                  description: "COVERAGE column: nodes that METRIC covers, out of all eligible nodes. Omitted if it covers all."
                   type: string
                   maxLength: 32
                 modelVersion:
@@ -3163,19 +3163,19 @@ spec:
                       updates:
                         type: integer
                         minimum: 0
-                        description: Merged updates, or results if the task does not train.
+                        description: Number of merged updates. An Evaluation or Statistics task counts the nodes' results.
                       wanted:
                         type: integer
                         minimum: 0
-                        description: "Expected updates: one per selected node. With overProvision, this is perRound. With FedBuff, it is the buffer size."
+                        description: Number of updates that the round expected, normally one per selected node. With overProvision, it expected perRound updates. With FedBuff, it expected bufferSize updates.
                       samples:
                         type: integer
                         minimum: 0
-                        description: Training samples behind the merged model; 0 if privacy withholds them.
+                        description: Number of samples that the merged updates were trained on; 0 if spec.privacy hides it.
                       evaluations:
                         type: integer
                         minimum: 0
-                        description: Nodes whose evaluation is in the metrics.
+                        description: Number of nodes whose evaluations the metrics include.
                       late:
                         description: Late updates. Omitted if there are none.
                         type: object
@@ -3183,11 +3183,11 @@ spec:
                           counted:
                             type: integer
                             minimum: 0
-                            description: Updates in this round that were trained from the parameters of an earlier round.
+                            description: Number of updates that were trained for an earlier round but count in this one.
                           dropped:
                             type: integer
                             minimum: 0
-                            description: Nodes that submitted an update, or were still training, after it could no longer count.
+                            description: Number of nodes whose update came too late to count, or was still being trained then.
                         required:
                           - counted
                           - dropped
@@ -3198,11 +3198,11 @@ spec:
                         maxProperties: 64
                         description: Metrics of the merged model over the held-out samples.
                       metricError:
-                        description: Standard deviation of the noise in the metric. Set only with privacy.guarantee.
+                        description: Standard deviation of the noise added to the metric. Set only with privacy.guarantee.
                         type: number
                         minimum: 0
                       coverage:
-                        description: Set if the metrics do not cover all eligible nodes. Older hubs never set it.
+                        description: How many nodes the metrics cover. Omitted if they cover all. Older hubs never set it.
                         type: object
                         properties:
                           nodes:
@@ -3212,7 +3212,7 @@ spec:
                           eligible:
                             type: integer
                             minimum: 0
-                            description: Nodes that matched the campaign, also those that it did not ask.
+                            description: Nodes that match the campaign, even if it never asked them.
                         required:
                           - nodes
                           - eligible
@@ -3222,23 +3222,23 @@ spec:
                           nodes:
                             type: integer
                             minimum: 0
-                            description: Evaluators whose samples are in the metrics.
+                            description: Number of evaluators whose samples the metrics cover.
                           expected:
                             type: integer
                             minimum: 0
-                            description: Evaluators that the campaign had.
+                            description: Number of evaluators that were expected to send a score.
                           samples:
                             type: integer
                             minimum: 0
-                            description: Samples behind the metrics.
+                            description: Number of samples that the metrics cover.
                           metrics:
                             type: object
                             additionalProperties:
                               type: number
                             maxProperties: 64
-                            description: Metrics of the merged model over all of these evaluators' samples.
+                            description: Metrics of the merged model on the samples of all evaluators together.
                           partial:
-                            description: True if an evaluator's score is missing or its data has changed. chooseRound and mustImprove then do not use these metrics.
+                            description: True if an evaluator sent no score, or if an evaluator's data has changed. In that case, evaluators.chooseRound and evaluators.mustImprove ignore these metrics.
                             type: boolean
                         required:
                           - nodes
@@ -3250,35 +3250,35 @@ spec:
                         type: object
                         properties:
                           norm:
-                            description: Norm that updates were scaled down to.
+                            description: Clipping norm. Larger updates were scaled down to it.
                             type: number
                             minimum: 0
                           clipped:
                             type: integer
                             minimum: 0
-                            description: Updates that exceeded the norm. Omitted if privacy hides the count.
+                            description: Number of clipped updates. Omitted if spec.privacy hides the number.
                           capped:
                             type: integer
                             minimum: 0
-                            description: Updates that claimed more than maxSamples. Omitted if privacy hides the count.
+                            description: Number of updates whose sample count exceeded maxSamples. Omitted if spec.privacy hides the number.
                         description: Effect of aggregation.clipping and aggregation.maxSamples.
                       trainingLoss:
                         description: Mean of the nodes' loss while training, weighted by samples.
                         type: number
                       trainingMetrics:
-                        description: Means of the other declared metrics that container trainers sent with their updates, weighted by samples.
+                        description: The metrics other than loss that container trainers sent with their updates. Each is a mean over the nodes, weighted by samples.
                         type: object
                         additionalProperties:
                           type: number
                         maxProperties: 64
                       receivedMetrics:
-                        description: Means of the metrics that container trainers measured before they trained, such as an NVFlare script's score. They describe the model that this round started from, or an older one for a late update.
+                        description: The metrics that container trainers measured before they trained, as NVFlare scripts do. Each is a mean over the nodes. They describe the model that the nodes received, which is older for a late update.
                         type: object
                         additionalProperties:
                           type: number
                         maxProperties: 64
                       cutOff:
-                        description: Nodes that were asked, but still working when the round had enough updates. Omitted if there are none.
+                        description: Number of nodes that were still training when the round closed because it had enough updates. Omitted if there are none.
                         type: integer
                         minimum: 1
                       completedAt:
@@ -3298,7 +3298,7 @@ spec:
                   type: string
                   maxLength: 253
                 finalSpec:
-                  description: A hash of each field of the spec when the campaign ended. The operator uses the hashes to report later edits.
+                  description: Maps each field of the spec to a hash of the value that it had when the campaign ended. The operator uses the hashes to detect later edits.
                   type: object
                   additionalProperties:
                     type: string
@@ -3314,7 +3314,7 @@ spec:
                         type:
                           type: string
                           maxLength: 32
-                          description: "The protected unit: Nodes, Rows, or Groups with rows.groupBy."
+                          description: "What is protected: Nodes, Rows, or Groups (if rows.groupBy is set)."
                         groupBy:
                           description: With Groups, the columns that identify a protected group.
                           maxItems: 8
@@ -3325,20 +3325,20 @@ spec:
                         spentEpsilon:
                           type: number
                           minimum: 0
-                          description: Epsilon of the rounds in spentRounds, rounded up.
+                          description: Privacy loss (epsilon) of the spent rounds, rounded up.
                         spentRounds:
                           type: integer
                           minimum: 0
-                          description: Rounds that have been merged (Nodes) or assigned to nodes (Rows).
+                          description: Number of rounds spent so far. With type Nodes, a round is spent when the hub merges it. Otherwise, it is spent when the hub assigns it to the nodes.
                         epsilon:
                           type: number
-                          description: Epsilon after maxRounds rounds, from the spec.
+                          description: "The spec's epsilon: the privacy loss after maxRounds rounds."
                         delta:
                           type: number
-                          description: The delta that epsilon and spentEpsilon hold for, from the spec.
+                          description: The spec's delta. It applies to both epsilon and spentEpsilon.
                         noiseMultiplier:
                           type: number
-                          description: Standard deviation of the noise divided by the clipping norm, per round (Nodes) or step (Rows).
+                          description: Standard deviation of the noise, as a multiple of the clipping norm. Type Nodes adds the noise once per round, and the other types in each training step.
                       required:
                         - type
                         - spentEpsilon
@@ -3346,9 +3346,9 @@ spec:
                         - epsilon
                         - delta
                         - noiseMultiplier
-                      description: Differential privacy of this campaign alone. Versions and PrivacyBudgets show totals.
+                      description: Privacy loss of this campaign alone. For the total of several campaigns, see the EdgeModel's versions or a PrivacyBudget.
                     secureAggregation:
-                      description: Groups of the current round.
+                      description: The groups of nodes that mask their updates together in the current round.
                       type: object
                       properties:
                         groups:
@@ -3360,7 +3360,7 @@ spec:
                               state:
                                 type: string
                                 maxLength: 32
-                                description: Sharing, Sending, Unmasking, Summed, Dissolved, NotOpened or Rejected.
+                                description: A group passes through Sharing (members exchange secrets), Sending (they upload masked updates) and Unmasking, and ends as Summed. It can instead end as Dissolved (too few members or too little time remained), NotOpened (unmasking failed) or Rejected (the sum is implausible).
                               members:
                                 type: integer
                                 minimum: 0
@@ -3372,7 +3372,7 @@ spec:
                               clampedValues:
                                 type: integer
                                 minimum: 0
-                                description: Number of parameter changes that were clamped to maxChange. If there are any, maxChange is too small. Omitted if there are none, or if a guarantee hides the number.
+                                description: Number of parameter changes that exceeded maxChange and were cut to it. If this field appears, maxChange is too small. Omitted if the number is 0, or if privacy.guarantee hides it.
                             required:
                               - state
                               - members
@@ -3385,7 +3385,7 @@ spec:
                       required:
                         - groups
                         - ungrouped
-                  description: State of spec.privacy, or of the masked histograms of trees.
+                  description: State of the protections in spec.privacy or, for trees, of the masking of histograms.
                 evaluation:
                   type: object
                   properties:
@@ -3396,7 +3396,7 @@ spec:
                     evaluations:
                       type: integer
                       minimum: 0
-                      description: Nodes that evaluated it.
+                      description: Number of nodes that evaluated the round.
                     metrics:
                       type: object
                       additionalProperties:
@@ -3404,11 +3404,11 @@ spec:
                       maxProperties: 64
                       description: All scalar metrics.
                     metricError:
-                      description: Standard deviation of the noise in the metric. Set only with privacy.guarantee.
+                      description: Standard deviation of the noise added to the metric. Set only with privacy.guarantee.
                       type: number
                       minimum: 0
                     coverage:
-                      description: Set if the metrics do not cover all eligible nodes. Older hubs never set it.
+                      description: How many nodes the metrics cover. Omitted if they cover all. Older hubs never set it.
                       type: object
                       properties:
                         nodes:
@@ -3418,20 +3418,20 @@ spec:
                         eligible:
                           type: integer
                           minimum: 0
-                          description: Nodes that matched the campaign, also those that it did not ask.
+                          description: Nodes that match the campaign, even if it never asked them.
                       required:
                         - nodes
                         - eligible
                     nodes:
                       type: integer
                       minimum: 0
-                      description: Nodes that sent statistics. Metrics that need statistics cover only these nodes.
+                      description: "Number of nodes that sent statistics: the counts and sums that metrics such as macroF1 and auc are computed from. Such metrics cover only these nodes."
                     samples:
                       type: integer
                       minimum: 0
-                      description: Evaluated samples of the nodes that sent statistics.
+                      description: Number of samples evaluated by the nodes that sent statistics.
                     withheld:
-                      description: "Number of nodes that sent no statistics, by reason: TooFewSamples, NotFinite, Inconsistent, NotSent, Invalid, NotSupported, NoPredictions or Other."
+                      description: Maps each reason to the number of nodes that sent no statistics for metrics such as macroF1. The reasons are TooFewSamples, NotFinite, Inconsistent, NotSent, Invalid, NotSupported, NoPredictions and Other.
                       type: object
                       additionalProperties:
                         type: integer
@@ -3444,18 +3444,18 @@ spec:
                         type:
                           type: string
                           maxLength: 63
-                          description: MostFrequentClass, NoChange or Mean.
+                          description: MostFrequentClass, Mean, or NoChange (repeats the last known value).
                         metrics:
                           type: object
                           additionalProperties:
                             type: number
                           maxProperties: 64
-                          description: The baseline's metrics on the same samples as the model's. A baseline has no loss, and type Mean has no meanAbsoluteError.
+                          description: The baseline's metrics, computed on the same samples as the model's metrics. They never include loss. For type Mean, they also lack meanAbsoluteError.
                       required:
                         - type
                         - metrics
                     classes:
-                      description: The first 100 classes.
+                      description: Metrics of the first 100 classes.
                       maxItems: 100
                       type: array
                       items:
@@ -3464,16 +3464,16 @@ spec:
                           name:
                             type: string
                             maxLength: 256
-                            description: Name of the class, or its index if the EdgeModel has none.
+                            description: Name of the class, or its index if classes have no names.
                           support:
                             type: integer
                             minimum: 0
-                            description: Number of evaluated labels that have this class.
+                            description: Number of evaluated labels that belong to this class.
                           precision:
                             description: Share of the predictions of this class that were correct. Omitted if it was never predicted.
                             type: number
                           recall:
-                            description: Share of the labels of this class that the model found. Omitted if it has no labels.
+                            description: Share of this class's labels that were predicted correctly. Omitted if there are none.
                             type: number
                         required:
                           - name
@@ -3488,14 +3488,14 @@ spec:
                           label:
                             type: string
                             maxLength: 256
-                            description: Name of the class, or its index if the EdgeModel has none.
+                            description: Name of the class, or its index if classes have no names.
                           predicted:
                             maxItems: 32
                             type: array
                             items:
                               type: integer
                               minimum: 0
-                            description: How often this true class was predicted as each class, in the order of the matrix's rows.
+                            description: How often this row's class was predicted as each class. The counts follow the row order.
                         required:
                           - label
                           - predicted
@@ -3519,7 +3519,7 @@ spec:
                                 description: Name of the node.
                               value:
                                 type: number
-                                description: Its value of the metric.
+                                description: The metric on this node.
                             required:
                               - node
                               - value
@@ -3533,7 +3533,7 @@ spec:
                                 description: Name of the node.
                               value:
                                 type: number
-                                description: Its value of the metric.
+                                description: The metric on this node.
                             required:
                               - node
                               - value
@@ -3547,7 +3547,7 @@ spec:
                                 description: Name of the node.
                               value:
                                 type: number
-                                description: Its value of the metric.
+                                description: The metric on this node.
                             required:
                               - node
                               - value
@@ -3558,7 +3558,7 @@ spec:
                           - median
                           - best
                     anomalyThreshold:
-                      description: Anomaly scores above this value are anomalies. It is at most 0.6 % above the exact quantile.
+                      description: A sample whose anomaly score is above this threshold is an anomaly. The threshold estimates the EdgeModel's anomalyQuantile of the held-out scores, and is at most 0.6 % too high.
                       type: number
                     notes:
                       description: Metrics that are undefined or omitted, and why.
@@ -3573,30 +3573,30 @@ spec:
                     - metrics
                     - nodes
                     - samples
-                  description: Details of the newest evaluated round. If the campaign has published its best round, or its last round before training diverged, they describe that round instead.
+                  description: Detailed results of the newest evaluated round. If the campaign published an earlier round, because that was the best round or training diverged after it, this field describes the published round.
                 evaluators:
                   type: object
                   properties:
                     nodes:
                       type: integer
                       minimum: 0
-                      description: Evaluators whose samples are in the metrics.
+                      description: Number of evaluators whose samples the metrics cover.
                     expected:
                       type: integer
                       minimum: 0
-                      description: Evaluators that the campaign had.
+                      description: Number of evaluators that were expected to send a score.
                     samples:
                       type: integer
                       minimum: 0
-                      description: Samples behind the metrics.
+                      description: Number of samples that the metrics cover.
                     metrics:
                       type: object
                       additionalProperties:
                         type: number
                       maxProperties: 64
-                      description: Metrics of the merged model over all of these evaluators' samples.
+                      description: Metrics of the merged model on the samples of all evaluators together.
                     partial:
-                      description: True if an evaluator's score is missing or its data has changed. chooseRound and mustImprove then do not use these metrics.
+                      description: True if an evaluator sent no score, or if an evaluator's data has changed. In that case, evaluators.chooseRound and evaluators.mustImprove ignore these metrics.
                       type: boolean
                     round:
                       type: integer
@@ -3605,28 +3605,28 @@ spec:
                     metricName:
                       type: string
                       maxLength: 63
-                      description: "The metric that decides: until.metric, or else loss."
+                      description: "The metric for comparisons: until.metric if set, else loss."
                     base:
-                      description: Metrics of the base version on the same samples.
+                      description: Metrics of the campaign's starting version, on the same samples.
                       type: object
                       additionalProperties:
                         type: number
                       maxProperties: 64
                     improved:
-                      description: Whether the round beats the base version in metricName. Unset if either score is missing.
+                      description: Whether the round beats the starting version on metricName. Unset if either has no score.
                       type: boolean
                     choseRound:
-                      description: True if until or BestRound used these samples, which makes the metrics slightly optimistic.
+                      description: True if these scores chose the best or last round. The metrics are then slightly optimistic.
                       type: boolean
                     skipped:
-                      description: Rows or samples that the evaluators left out, by reason, as in status.data.
+                      description: Number of rows or samples that the evaluators skipped, by reason, as in status.data.skipped.
                       type: object
                       additionalProperties:
                         type: integer
                         minimum: 0
                       maxProperties: 64
                     notes:
-                      description: Metrics that are undefined, and notes on the evaluators' data.
+                      description: Notes on the evaluators' data, and on metrics that could not be computed.
                       maxItems: 16
                       type: array
                       items:
@@ -3639,14 +3639,14 @@ spec:
                     - metrics
                     - round
                     - metricName
-                  description: The evaluators' scores of the newest finished round. If the campaign has chosen an earlier round as its result, they describe that round instead.
+                  description: The evaluators' scores for the newest finished round. If the campaign has chosen an earlier round as its result, the scores are for the chosen round.
                 initial:
                   type: object
                   properties:
                     evaluations:
                       type: integer
                       minimum: 0
-                      description: Nodes whose evaluation is in the metrics.
+                      description: Number of nodes whose evaluations the metrics include.
                     metrics:
                       type: object
                       additionalProperties:
@@ -3654,7 +3654,7 @@ spec:
                       maxProperties: 64
                       description: All scalar metrics.
                     coverage:
-                      description: Set if the metrics do not cover all eligible nodes. Older hubs never set it.
+                      description: How many nodes the metrics cover. Omitted if they cover all. Older hubs never set it.
                       type: object
                       properties:
                         nodes:
@@ -3664,7 +3664,7 @@ spec:
                         eligible:
                           type: integer
                           minimum: 0
-                          description: Nodes that matched the campaign, also those that it did not ask.
+                          description: Nodes that match the campaign, even if it never asked them.
                       required:
                         - nodes
                         - eligible
@@ -3678,11 +3678,11 @@ spec:
                     round:
                       type: integer
                       minimum: 1
-                      description: Round number; the earliest of equally good rounds.
+                      description: Number of the best round. In a tie, the earliest round wins.
                     metricName:
                       type: string
                       maxLength: 63
-                      description: "The metric that decides: until.metric, or else loss."
+                      description: "The metric that ranks rounds: until.metric if set, else loss."
                     metrics:
                       type: object
                       additionalProperties:
@@ -3690,15 +3690,15 @@ spec:
                       maxProperties: 64
                       description: All scalar metrics of this round, on the held-out samples.
                     chosenBy:
-                      description: Set to Evaluators if their scores chose the round. Omitted if the held-out samples did.
+                      description: Set to Evaluators if the evaluators' scores chose the round. Otherwise omitted.
                       type: string
                       maxLength: 32
                     metricError:
-                      description: Standard deviation of the noise in the metric. Set only with privacy.guarantee.
+                      description: Standard deviation of the noise added to the metric. Set only with privacy.guarantee.
                       type: number
                       minimum: 0
                     coverage:
-                      description: Set if the metrics do not cover all eligible nodes. Older hubs never set it.
+                      description: How many nodes the metrics cover. Omitted if they cover all. Older hubs never set it.
                       type: object
                       properties:
                         nodes:
@@ -3708,7 +3708,7 @@ spec:
                         eligible:
                           type: integer
                           minimum: 0
-                          description: Nodes that matched the campaign, also those that it did not ask.
+                          description: Nodes that match the campaign, even if it never asked them.
                       required:
                         - nodes
                         - eligible
@@ -3720,7 +3720,7 @@ spec:
                 heldOutChangedIn:
                   type: integer
                   minimum: 1
-                  description: First round that a node evaluated on changed held-out samples. If set, the rounds are not comparable and none is the best.
+                  description: The first round in which a node's held-out samples had changed. If this field is set, the metrics of different rounds are not comparable, so no round counts as the best.
                 statistics:
                   type: object
                   properties:
@@ -3731,11 +3731,11 @@ spec:
                     rows:
                       type: integer
                       minimum: 0
-                      description: Rows on these nodes.
+                      description: Number of rows on the nodes that responded.
                     suppressedRows:
                       type: integer
                       minimum: 0
-                      description: Rows left out of all statistics, because their node or group has too few rows.
+                      description: Rows left out of all statistics, because their node or group had too few rows.
                     suppressedShare:
                       type: number
                       description: Share of all values, from 0 to 1, that nodes suppressed or withheld to protect single rows.
@@ -3753,13 +3753,13 @@ spec:
                           count:
                             type: integer
                             minimum: 0
-                            description: Values that are not missing.
+                            description: Number of values that are not missing.
                           missing:
                             type: integer
                             minimum: 0
-                            description: Missing values.
+                            description: Number of missing values.
                           mean:
-                            description: Mean of the values. If nodes withheld more than half of the values (see withheldFromMean), mean and deviation are omitted.
+                            description: Mean of the values. Omitted, as is `deviation`, if withheldFromMean is more than half of the values.
                             type: number
                           deviation:
                             description: Sample standard deviation.
@@ -3767,9 +3767,9 @@ spec:
                           withheldFromMean:
                             type: integer
                             minimum: 0
-                            description: Number of values that nodes left out of mean and deviation, because these figures would have revealed single values.
+                            description: Number of values that nodes left out of the mean and standard deviation, so as not to reveal single values.
                           histogram:
-                            description: Values per bin or category.
+                            description: Number of values per bin or category.
                             maxItems: 128
                             type: array
                             items:
@@ -3778,15 +3778,15 @@ spec:
                           below:
                             type: integer
                             minimum: 0
-                            description: Values below the first edge.
+                            description: Number of values below the first bin.
                           above:
                             type: integer
                             minimum: 0
-                            description: Values above the last edge.
+                            description: Number of values above the last bin.
                           other:
                             type: integer
                             minimum: 0
-                            description: Values of no declared category.
+                            description: Number of values in none of the listed categories.
                           suppressed:
                             type: integer
                             minimum: 0
@@ -3837,13 +3837,13 @@ spec:
                         type: object
                         properties:
                           category:
-                            description: The groupBy value. Omitted for all other rows.
+                            description: The group's value in the groupBy column. Omitted for the group of all rows whose value is not in groupBy.categories.
                             type: string
                             maxLength: 64
                           rows:
                             type: integer
                             minimum: 0
-                            description: Reported rows of the group.
+                            description: Number of rows that nodes reported for the group.
                           columns:
                             maxItems: 64
                             type: array
@@ -3858,13 +3858,13 @@ spec:
                                 count:
                                   type: integer
                                   minimum: 0
-                                  description: Values that are not missing.
+                                  description: Number of values that are not missing.
                                 missing:
                                   type: integer
                                   minimum: 0
-                                  description: Missing values.
+                                  description: Number of missing values.
                                 mean:
-                                  description: Mean of the values. If nodes withheld more than half of the values (see withheldFromMean), mean and deviation are omitted.
+                                  description: Mean of the values. Omitted, as is `deviation`, if withheldFromMean is more than half of the values.
                                   type: number
                                 deviation:
                                   description: Sample standard deviation.
@@ -3872,9 +3872,9 @@ spec:
                                 withheldFromMean:
                                   type: integer
                                   minimum: 0
-                                  description: Number of values that nodes left out of mean and deviation, because these figures would have revealed single values.
+                                  description: Number of values that nodes left out of the mean and standard deviation, so as not to reveal single values.
                                 histogram:
-                                  description: Values per bin or category.
+                                  description: Number of values per bin or category.
                                   maxItems: 128
                                   type: array
                                   items:
@@ -3883,15 +3883,15 @@ spec:
                                 below:
                                   type: integer
                                   minimum: 0
-                                  description: Values below the first edge.
+                                  description: Number of values below the first bin.
                                 above:
                                   type: integer
                                   minimum: 0
-                                  description: Values above the last edge.
+                                  description: Number of values above the last bin.
                                 other:
                                   type: integer
                                   minimum: 0
-                                  description: Values of no declared category.
+                                  description: Number of values in none of the listed categories.
                                 suppressed:
                                   type: integer
                                   minimum: 0
@@ -3937,11 +3937,11 @@ spec:
                           rows:
                             type: integer
                             minimum: 0
-                            description: Rows on these nodes.
+                            description: Number of rows on the nodes that responded.
                           suppressedRows:
                             type: integer
                             minimum: 0
-                            description: Rows left out of all statistics, because their node or group has too few rows.
+                            description: Rows left out of all statistics, because their node or group had too few rows.
                           suppressedShare:
                             type: number
                             description: Share of all values, from 0 to 1, that nodes suppressed or withheld to protect single rows.
@@ -3959,13 +3959,13 @@ spec:
                                 count:
                                   type: integer
                                   minimum: 0
-                                  description: Values that are not missing.
+                                  description: Number of values that are not missing.
                                 missing:
                                   type: integer
                                   minimum: 0
-                                  description: Missing values.
+                                  description: Number of missing values.
                                 mean:
-                                  description: Mean of the values. If nodes withheld more than half of the values (see withheldFromMean), mean and deviation are omitted.
+                                  description: Mean of the values. Omitted, as is `deviation`, if withheldFromMean is more than half of the values.
                                   type: number
                                 deviation:
                                   description: Sample standard deviation.
@@ -3973,9 +3973,9 @@ spec:
                                 withheldFromMean:
                                   type: integer
                                   minimum: 0
-                                  description: Number of values that nodes left out of mean and deviation, because these figures would have revealed single values.
+                                  description: Number of values that nodes left out of the mean and standard deviation, so as not to reveal single values.
                                 histogram:
-                                  description: Values per bin or category.
+                                  description: Number of values per bin or category.
                                   maxItems: 128
                                   type: array
                                   items:
@@ -3984,15 +3984,15 @@ spec:
                                 below:
                                   type: integer
                                   minimum: 0
-                                  description: Values below the first edge.
+                                  description: Number of values below the first bin.
                                 above:
                                   type: integer
                                   minimum: 0
-                                  description: Values above the last edge.
+                                  description: Number of values above the last bin.
                                 other:
                                   type: integer
                                   minimum: 0
-                                  description: Values of no declared category.
+                                  description: Number of values in none of the listed categories.
                                 suppressed:
                                   type: integer
                                   minimum: 0
@@ -4025,13 +4025,13 @@ spec:
                               type: object
                               properties:
                                 category:
-                                  description: The groupBy value. Omitted for all other rows.
+                                  description: The group's value in the groupBy column. Omitted for the group of all rows whose value is not in groupBy.categories.
                                   type: string
                                   maxLength: 64
                                 rows:
                                   type: integer
                                   minimum: 0
-                                  description: Reported rows of the group.
+                                  description: Number of rows that nodes reported for the group.
                                 columns:
                                   maxItems: 64
                                   type: array
@@ -4046,13 +4046,13 @@ spec:
                                       count:
                                         type: integer
                                         minimum: 0
-                                        description: Values that are not missing.
+                                        description: Number of values that are not missing.
                                       missing:
                                         type: integer
                                         minimum: 0
-                                        description: Missing values.
+                                        description: Number of missing values.
                                       mean:
-                                        description: Mean of the values. If nodes withheld more than half of the values (see withheldFromMean), mean and deviation are omitted.
+                                        description: Mean of the values. Omitted, as is `deviation`, if withheldFromMean is more than half of the values.
                                         type: number
                                       deviation:
                                         description: Sample standard deviation.
@@ -4060,9 +4060,9 @@ spec:
                                       withheldFromMean:
                                         type: integer
                                         minimum: 0
-                                        description: Number of values that nodes left out of mean and deviation, because these figures would have revealed single values.
+                                        description: Number of values that nodes left out of the mean and standard deviation, so as not to reveal single values.
                                       histogram:
-                                        description: Values per bin or category.
+                                        description: Number of values per bin or category.
                                         maxItems: 128
                                         type: array
                                         items:
@@ -4071,15 +4071,15 @@ spec:
                                       below:
                                         type: integer
                                         minimum: 0
-                                        description: Values below the first edge.
+                                        description: Number of values below the first bin.
                                       above:
                                         type: integer
                                         minimum: 0
-                                        description: Values above the last edge.
+                                        description: Number of values above the last bin.
                                       other:
                                         type: integer
                                         minimum: 0
-                                        description: Values of no declared category.
+                                        description: Number of values in none of the listed categories.
                                       suppressed:
                                         type: integer
                                         minimum: 0
@@ -4117,7 +4117,7 @@ spec:
                     omittedZones:
                       type: integer
                       minimum: 0
-                      description: Zones that did not fit into the status. The overall statistics include them.
+                      description: Number of zones that are not listed, because the status would be too large. The overall statistics include their data.
                   required:
                     - nodes
                     - rows
@@ -4149,7 +4149,7 @@ spec:
                       - message
                   description: Nodes whose update, loss or surveyed values are far from those of the others. Check their data.
                 participants:
-                  description: "Nodes that need attention, with reasons: ineligible nodes, and participants of the current round."
+                  description: Nodes that need attention, each with a reason. The list covers nodes that are not eligible, and participants of the current round that have a problem.
                   maxItems: 50
                   type: array
                   items:
@@ -4162,7 +4162,7 @@ spec:
                       reason:
                         type: string
                         maxLength: 64
-                        description: Why it needs attention, in CamelCase; docs/reference/api.md lists the reasons.
+                        description: Why the node needs attention, in CamelCase; docs/reference/api.md lists the reasons.
                       message:
                         type: string
                         maxLength: 512
@@ -4189,7 +4189,7 @@ spec:
                       - reason
                       - message
                 excluded:
-                  description: "Number of nodes that are not asked, by reason: TooSlow, DataAllowanceUsed, LowCharge, OutsideWindow, TooManyRefusals, AwaitingApproval or SiteRefused."
+                  description: Maps each reason for leaving nodes out of rounds to the number of such nodes. The reasons are TooSlow, DataAllowanceUsed, LowCharge, OutsideWindow, TooManyRefusals, AwaitingApproval and SiteRefused.
                   type: object
                   additionalProperties:
                     type: integer
@@ -4227,7 +4227,7 @@ spec:
                             maxLength: 8
                             description: Percentage of missing values.
                           coarseNodes:
-                            description: Nodes that sent a rounded mean and deviation, because exact ones would reveal a value.
+                            description: Number of nodes that rounded their mean and deviation, so as not to reveal a single value.
                             type: integer
                             minimum: 1
                         required:
@@ -4235,9 +4235,9 @@ spec:
                           - mean
                           - deviation
                           - missing
-                      description: The first columns of the input.
+                      description: The first 100 input columns.
                     label:
-                      description: Statistics of the labels, if their scale is Standard.
+                      description: Statistics of the labels. Set only if the EdgeModel's output has the scale Standard.
                       type: object
                       properties:
                         mean:
@@ -4247,14 +4247,14 @@ spec:
                           type: number
                           description: Standard deviation of all values.
                         coarseNodes:
-                          description: Nodes that sent a rounded mean and deviation, because exact ones would reveal a value.
+                          description: Number of nodes that rounded their mean and deviation, so as not to reveal a single value.
                           type: integer
                           minimum: 1
                       required:
                         - mean
                         - deviation
                     classes:
-                      description: The first classes that the EdgeModel declares.
+                      description: The first 100 classes that the EdgeModel declares.
                       maxItems: 100
                       type: array
                       items:
@@ -4299,7 +4299,7 @@ spec:
                         minimum: 0
                       maxProperties: 64
                     notes:
-                      description: The most frequent notes.
+                      description: The nodes' most frequent notes on their data.
                       maxItems: 10
                       type: array
                       items:
@@ -4308,7 +4308,7 @@ spec:
                           message:
                             type: string
                             maxLength: 512
-                            description: A guess that a node made while reading its data, or a warning.
+                            description: A warning about a node's data, or a guess made in reading it.
                           count:
                             type: integer
                             minimum: 1
@@ -4322,11 +4322,11 @@ spec:
                           - count
                           - node
                     droppingNodes:
-                      description: Nodes that drop more than 1 % of their data.
+                      description: How many nodes skip more than 1 % of their data.
                       type: integer
                       minimum: 1
                     dropping:
-                      description: The first 50 of droppingNodes, by name.
+                      description: The first 50 nodes counted in droppingNodes.
                       maxItems: 50
                       type: array
                       items:
@@ -4339,7 +4339,7 @@ spec:
                           message:
                             type: string
                             maxLength: 512
-                            description: The share of its data that the node dropped, and counts by reason.
+                            description: The share of data that the node skipped, with counts by reason.
                         required:
                           - node
                           - message
@@ -4347,7 +4347,7 @@ spec:
                     - nodes
                     - rows
                     - samples
-                  description: Data statistics summed over the nodes of recent rounds, reported with each evaluation.
+                  description: How much data the nodes of recent rounds read and skipped. Reported with each evaluation.
                 trainedOn:
                   description: Accelerators that nodes used in recent rounds. Set only if training.device is GPU or Auto.
                   maxItems: 8
@@ -4362,7 +4362,7 @@ spec:
                       reason:
                         type: string
                         maxLength: 63
-                        description: "Requested: set by training.device. Faster: it won the benchmark. NoGpu: the pod has no GPU. GpuFailed: the GPU fails with this model."
+                        description: "Why the nodes use this accelerator. Requested: training.device names it. Faster: it won the node's benchmark. NoGpu: the pod has no GPU. GpuFailed: the GPU fails with this model."
                       count:
                         type: integer
                         minimum: 1
@@ -4377,7 +4377,7 @@ spec:
                       message:
                         type: string
                         maxLength: 512
-                        description: "The first node's report: its step time and the operators that its GPU lacks, or an error."
+                        description: The first listed node's error, or its step time and the ONNX operators that its GPU lacks.
                     required:
                       - device
                       - reason
@@ -4385,7 +4385,7 @@ spec:
                       - nodes
                       - message
                 zonesProgress:
-                  description: "ZONES column: zones whose edge controller accepts updates, out of all that are not Empty."
+                  description: "ZONES column: zones whose controller accepts updates, out of those with eligible nodes."
                   type: string
                   maxLength: 32
                 tiers:
@@ -4412,15 +4412,15 @@ spec:
                         maxLength: 253
                         description: The controller's pod; empty if there is none.
                       podUid:
-                        description: UID of the pod. Set from when it is observed until the campaign ends.
+                        description: UID of the controller's pod. Set once the pod exists, and cleared when the campaign ends.
                         type: string
                         maxLength: 64
                       epoch:
                         type: integer
                         minimum: 0
-                        description: Number of controller placements in this zone. Controllers of earlier epochs are ignored.
+                        description: How often a controller was placed in this zone. All but the latest controller are ignored.
                       placedAt:
-                        description: When the controller of this epoch was placed.
+                        description: When the zone's latest controller was placed.
                         type: string
                         format: date-time
                       received:
@@ -4479,7 +4479,7 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - node
-                  description: The 50 nodes with the most updates that were rejected for a fault of the node.
+                  description: The 50 nodes with the most rejected updates. Only rejections that were the node's fault count.
                 refusedUpdates:
                   description: Cases in which a node sent a second, different update after its first was accepted, newest first. A node is listed at most once per round.
                   maxItems: 10

@@ -906,7 +906,10 @@ export interface TierReport {
   silences?: Silences | undefined;
 }
 
-/** By disconnected node, the time since its last contact with the controller. The two clocks need not agree. */
+/**
+ * Maps each disconnected node to the time since its last contact with the controller. These are durations, so the
+ * clocks of the controller and its parent need not agree.
+ */
 export interface Silences {
   milliseconds: { [key: string]: number };
 }
@@ -2092,7 +2095,7 @@ export function modelState_PhaseToNumber(object: ModelState_Phase): number {
   }
 }
 
-/** The ConfigMap of the plan's source has another file than the one that the hub imported or rejected. */
+/** The file in the ConfigMap of the plan's source has changed since the hub imported or rejected it. */
 export interface ChangedFile {
   /** getSourceId() of that source */
   sourceId: string;
@@ -2386,8 +2389,8 @@ export interface CampaignPlan {
     | EvaluatorsPlan
     | undefined;
   /**
-   * Once it has its quorum, a round stops waiting for a node whose last contact is this long ago. A change applies to
-   * the open round. A zone's plan has it only once the whole round can close. Absent: wait until the deadline.
+   * A round that has its quorum stops waiting for a node this long after the node's last contact. Absent: wait until
+   * the deadline. A change applies to the open round. A zone's plan has this field only once the whole round can close.
    */
   offlineSeconds?: number | undefined;
 }
