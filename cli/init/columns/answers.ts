@@ -1,4 +1,4 @@
-// Applies --category and --number, which say what only the user knows about a column.
+// Applies --category and --number, with which the user overrides the kind that `init` guessed for a column.
 import { NO_GROUP } from '#data-readers/cells/names.ts'
 import { toLooseName } from '#data-readers/table/match-columns.ts'
 import type { Input } from './inputs.ts'

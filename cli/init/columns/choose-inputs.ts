@@ -16,7 +16,7 @@ export interface InputRequest {
   readonly target: Target
   readonly flags: TargetFlags
   readonly source: Pick<ProfiledSource, 'order' | 'isExcerpt'>
-  /** The columns of `--ignore`. They are no inputs, but may still identify subjects, such as patients. */
+  /** The columns in `--ignore`. The model does not get them, but an ignored patient ID can still group the rows. */
   readonly ignored: readonly Profile[]
   /** The inputs and outputs of the user's model. */
   readonly model: ModelPorts | undefined
@@ -34,7 +34,7 @@ export interface ColumnChoice extends InputChoice {
   readonly ignored: readonly Profile[]
 }
 
-/** `listChoices` returns several sets of input columns. The set at this index also includes the `groupBy` columns. */
+/** The index, in the result of `listChoices`, of the column set that allows `groupBy` columns as inputs. */
 const WITH_GROUPS = 3
 
 export function chooseInputs(columns: readonly Profile[], request: InputRequest): InputChoice {
@@ -50,7 +50,7 @@ export function chooseInputs(columns: readonly Profile[], request: InputRequest)
   return (wantsWindow && isNumeric ? tryWindow(columns, request) : undefined) ?? plain
 }
 
-/** Returns inputs with a window of rows, which predicts failures better, or undefined if the series are too short. */
+/** Tries a window of recent rows, which predicts failures better than one row. Undefined if no window fits the data. */
 function tryWindow(columns: readonly Profile[], request: InputRequest): InputChoice | undefined {
   const windowed = attempt(columns, request, true)
   const rows = windowed.inputs[0]?.window?.rows ?? 1
@@ -59,7 +59,7 @@ function tryWindow(columns: readonly Profile[], request: InputRequest): InputCho
     : undefined
 }
 
-/** Chooses inputs for a series or a plain table. Without `needsWindow`, it uses a window only if the model has one. */
+/** Chooses the inputs. `isSeries` reads the rows as a time series, and `needsWindow` makes each sample a window. */
 function attempt(
   columns: readonly Profile[],
   request: InputRequest,
@@ -70,7 +70,7 @@ function attempt(
   const order = source.order ?? orderRows(columns, request, isSeries, needsWindow)
   const plain = columns.map((column) => withRole(column, order))
   const refined = refineColumns(plain, order, target.label)
-  // Try the columns both with and without `refineColumns`. It may exclude a column, such as a counter, that the user's
+  // Keep the unrefined columns as a fallback. `refineColumns` may drop a column, such as a counter, that the user's
   // model expects or that is the only possible input.
   const versions = [
     refined,
@@ -131,7 +131,7 @@ function orderRows(
     )
   if (!isSeries) return findPlain()
   if (target.task === 'forecast' || !needsWindow) return findOrder(others, { ...request, isSeries })
-  // A window does not affect whether whole subjects (such as patients) are held out, so reuse a plain table's choice.
+  // Decide whether to hold out whole subjects, such as patients, as if there were no window: it makes no difference.
   const {
     holdsOutGroups = false,
     omitted,

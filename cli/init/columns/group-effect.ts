@@ -9,11 +9,11 @@ import { type RowProfile, toNumber } from './profile.ts'
 export interface GroupEffect {
   /** The share of the label's variance that the groups explain, minus what random groups would explain. */
   readonly alone: number
-  /** Like `alone`, but as a share of the variance that the model's inputs leave unexplained. */
+  /** Like `alone`, but for the variance that remains after predicting the label from the model's inputs. */
   readonly added: number
   /**
-   * The part of `added` that comes from the label jumping between the column's adjacent values. It is high for category
-   * codes, such as postal codes, and low for amounts.
+   * The part of `added` that a smooth curve over the column's values would miss. It is high for postal codes, where
+   * 10115 says little about 10117, and low for amounts.
    */
   readonly unordered: number
   /** The share of the label's variance that a linear regression on the column explains. */
@@ -24,7 +24,7 @@ type Place = readonly [node: number, row: number]
 
 const MAX_SAMPLE = { rows: 20_000, cells: 500_000 }
 const MAX_CLASSES_COMPARED = 4
-/** Numeric labels are clamped to this quantile at both ends, so that a few outliers cannot make a group stand out. */
+/** A numeric label is clamped to its 1st to 99th percentile, so that a few outliers cannot make a group stand out. */
 const CLIPPED = 0.01
 /** A floor for the unexplained share of the variance. Dividing by a tiny residual would inflate `added`. */
 const MIN_UNEXPLAINED = 0.02
@@ -33,7 +33,7 @@ const MIN_ERRORS = 4
 const PASSES = 3
 const NONE: GroupEffect = { alone: 0, added: 0, unordered: 0, trend: 0 }
 
-/** Returns a function that measures a column's effect. A linear fit estimates what `inputs` already explain. */
+/** Returns a function that measures how well a column predicts the label, both alone and in addition to `inputs`. */
 export function createEffectMeter(
   label: RowProfile,
   hasClasses: boolean,
@@ -84,7 +84,7 @@ function center(values: readonly number[]): Float64Array {
   return Float64Array.from(values, (value) => (Number.isFinite(value) ? value - mean : 0))
 }
 
-/** Returns the label as numbers, or an indicator for each of its most frequent classes. */
+/** Encodes the label: one array for a numeric label, or one array of 0 and 1 for each of the most frequent classes. */
 function toTargets(texts: readonly string[], hasClasses: boolean): Float64Array[] {
   if (!hasClasses) {
     const numbers = texts.map(toNumber)
@@ -98,7 +98,7 @@ function toTargets(texts: readonly string[], hasClasses: boolean): Float64Array[
     .map(([name]) => center(texts.map((text) => Number(text === name))))
 }
 
-/** Returns a function that predicts the residuals in `rest` from the column, and subtracts that prediction in place. */
+/** Returns a function that removes from the residuals (`rest`) whatever this column can predict, in place. */
 function toTerm(column: RowProfile, texts: readonly string[]): (rest: Float64Array) => void {
   if (hasCategories(column)) {
     const groups = [...Map.groupBy(texts.keys(), (at) => texts[at]).values()]
@@ -125,7 +125,7 @@ function analyze(
   values: Float64Array,
   groups: readonly (readonly number[])[],
 ): { between: number; rough: number } {
-  // Estimate the noise per group, because the label often scatters more at a column's rare values.
+  // Estimate the noise for each group separately, because the label often varies more in small groups.
   const parts = groups
     .filter(({ length }) => length > 1)
     .map((rows) => measure(rows.map((row) => values[row] ?? 0)))
@@ -139,7 +139,7 @@ function analyze(
     const after = parts[at + 1]
     if (!before || !after) return 0
     const expected = chance + (before.chance + after.chance) / 4
-    // Divide by 1.5, because for independent means, `mean - (before + after) / 2` has 1.5 times the variance of one.
+    // The difference `mean - (before + after) / 2` has 1 + 1/4 + 1/4 = 1.5 times the variance of a single mean.
     return (count * ((mean - (before.mean + after.mean) / 2) ** 2 - expected)) / 1.5
   })
   return { between, rough: Math.max(0, rough) }

@@ -1,4 +1,4 @@
-// The input and the result of choosing the column that groups a table's rows, such as a patient ID.
+// The request and result types for choosing the column that groups a table's rows, such as a patient ID.
 import type { Remark } from '../decisions.ts'
 import type { RowProfile } from './profile.ts'
 
@@ -14,7 +14,7 @@ export interface GroupRequest {
   readonly label?: RowProfile | undefined
   /** Whether the rows are sorted by time. */
   readonly isTimed: boolean
-  /** The value of `--epsilon`. If it is set, the guarantee protects each group as a whole. */
+  /** The value of `--epsilon`. If set, differential privacy must protect all rows of a group together. */
   readonly epsilon?: number | undefined
 }
 
@@ -24,6 +24,6 @@ export interface Grouping {
   /** The columns that number subjects. */
   readonly omitted: readonly RowProfile[]
   readonly warnings: readonly Remark[]
-  /** The remark that tells the user that `group` is a guess. Absent if another remark asks about the same column. */
+  /** Tells the user that `group` was guessed. It is not in `warnings`, so that a question can replace it. */
   readonly guess?: Remark | undefined
 }

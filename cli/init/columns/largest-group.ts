@@ -6,7 +6,7 @@ import { listNames, type RowProfile } from './profile.ts'
 import { findSubjects } from './subjects.ts'
 import type { TargetFlags } from './target.ts'
 
-/** Groups the rows by `groups`. If the user named no group column, it also tries the likeliest ID of a person. */
+/** Checks the `groups` columns and, unless the user chose them, also the column that most likely identifies people. */
 export function findLargestGroup(
   columns: readonly RowProfile[],
   groups: readonly RowProfile[],
@@ -21,7 +21,7 @@ export function findLargestGroup(
     .sort((one, other) => other.rows - one.rows)[0]
 }
 
-/** Counts the largest group's rows. Equal IDs on different nodes are one group only if the nodes split one table. */
+/** Counts the largest group's rows. ID 7 on two nodes counts as two groups, unless the nodes are parts of one table. */
 function countLargest(keys: readonly RowProfile[], isOneTable: boolean): number {
   const sizes = new Map<string, number>()
   for (const [node, first] of keys[0]?.cells.entries() ?? [])

@@ -39,7 +39,7 @@ const LOSSES = {
 /** Returns how many values the model returns per sample, or NaN if that is unknown. */
 export const countScores = (model?: ModelPorts): number => product(model?.outputs[0]?.shape ?? [NaN])
 
-/** Reads the model's inputs and outputs, except for a built-in loss and the label inputs that only the loss uses. */
+/** Reads the model's inputs and outputs. If the model computes its own loss, omits that output and the label inputs. */
 export function readModelPorts(bytes: Uint8Array): ModelPorts {
   const detached = withDetachedLoss(bytes)
   const { inputs, storedLoss, nodes, initializers } = readModel(detached)
@@ -120,7 +120,10 @@ function matchOne(port: Port, columns: readonly Profile[], needsWindow: boolean)
   return encoding && [{ columns, encoding }]
 }
 
-/** Returns the window that fits `shape`. Without `needsWindow`, only 2-D shapes count, as others may fit by chance. */
+/**
+ * Infers the window from an input's shape: [24, 3] with 3 values per row (`width`) means 24 rows. A flat [72] may be
+ * a multiple of 3 by chance, so it counts only with `needsWindow`.
+ */
 function findWindow(shape: readonly number[], width: number, needsWindow: boolean): Input['window'] {
   const rows = product(shape) / width
   const fits = shape.length === 2 ? shape.includes(width) : needsWindow

@@ -17,35 +17,34 @@ import { getLearnedLabel } from './target.ts'
 interface Doubt {
   readonly column: RowProfile
   readonly role: Role['choice']
-  /** The share of the label's variance that the column explains, and that a wrong role would put at stake. */
+  /** How much the column's role matters: the share of the label's variance that the column explains. */
   readonly share: number
-  /** True if `share` refers to the label's total variance, false if to the part that the inputs leave unexplained. */
+  /** Whether `share` was measured for the column alone, rather than in addition to the model's inputs. */
   readonly isOfAll: boolean
-  /** The number of different values. */
   readonly size: number
 }
 
-/** Ask only about a column that explains this share of the label's variance, which changes the RMSE by about 5 %. */
+/** Ask only about columns that explain at least 10 % of the label's variance, which is about 5 % of the RMSE. */
 const MIN_SHARE = 0.1
-/** Integers may be category codes if `GroupEffect.unordered` is at least this share of `GroupEffect.added`. */
+/** Integers may be category codes, like postal codes, if at least a third of their effect on the label is unordered. */
 const MIN_UNORDERED = 1 / 3
-/** Integers are a quantity, not codes, if `GroupEffect.trend` exceeds this share of `GroupEffect.alone`, plus NOISE. */
+/** Integers are a quantity, not category codes, if a straight line explains over 40 % of their effect on the label. */
 const MAX_TREND = 0.4
 const NOISE = 0.01
 /** The mean number of rows per value that a category needs. With fewer, the model would only memorize the rows. */
 const MIN_REPEATS = 3
 const MAX_QUESTIONS = 3
-/** If less than this share of the test set's IDs occur in training, the model is clearly meant for new subjects. */
+/** If under half of the test set's IDs occur in training, the model is clearly meant for unseen subjects. */
 const MIN_KNOWN = 0.5
-/** Ask about a counter only if it has this many rows. With fewer, it may correlate with the label by chance. */
+/** Ask about a counter only in data with at least 100 rows. In fewer, it may correlate with the label by chance. */
 const MIN_COUNTED = 100
-/** If each value of a counter occurs this often on average, several series share it, so it is not a row number. */
+/** A counter whose values occur 1.5 times on average is no row number, because row numbers do not repeat. */
 const MIN_SHARED_COUNTS = 1.5
-/** The largest median step of a row number. Steps above 1 occur when rows were removed from the table. */
+/** A counter that typically rises by more than 10 is no row number. Deleted rows explain smaller gaps. */
 const MAX_ROW_STEP = 10
 const LEFT_OUT = new Set<Profile['kind']>(['identifier', 'text', 'subject', 'person'])
 
-/** Returns warnings and questions about unclear roles. With `hasFixedGroups`, the subject column is already chosen. */
+/** Asks or warns about columns whose role is unclear. `hasFixedGroups` means that the flags settle the grouping. */
 export function askAboutRoles(choice: ColumnChoice, hasFixedGroups: boolean): Remark[] {
   const { all, inputs, order, target } = choice
   const label = getLearnedLabel(target)
@@ -72,7 +71,7 @@ export function askAboutRoles(choice: ColumnChoice, hasFixedGroups: boolean): Re
     })
     .filter(({ share }) => share >= MIN_SHARE)
     .sort((one, other) => other.size - one.size || other.share - one.share)
-  // Skip a column that is constant within each group of another, such as a store's size beside the store's ID.
+  // Do not ask about a column that just describes another, such as a store's size next to the store's ID.
   const settled = [...groups, ...columns.filter(isAnswered).filter(repeats)]
   const own = doubts.filter(({ column, role }, at) => {
     const finer = [...settled, ...doubts.slice(0, Math.min(at, MAX_QUESTIONS)).map((each) => each.column)]
@@ -87,8 +86,8 @@ export function askAboutRoles(choice: ColumnChoice, hasFixedGroups: boolean): Re
 }
 
 /**
- * Whether a counter may be a useful input, such as an engine's age, instead of a row number. It may be if several
- * series share its values (all engines start at cycle 1), or if its steps are too large for a row number.
+ * Whether a counter may be a useful input, such as an engine's age, rather than a row number. The signs are repeated
+ * values (every engine starts at cycle 1) or large steps.
  */
 function mayBeAge({ kind, cells }: RowProfile): boolean {
   const all = kind === 'counter' ? cells.flat() : []
@@ -125,13 +124,13 @@ function isOpen(column: RowProfile, role: Role['choice'], hasFixedGroups: boolea
   return LEFT_OUT.has(column.kind) && hasAnswers
 }
 
-/** Returns the share of the test set's values that the nodes have too, or NaN without a test set. */
+/** Returns the share of the test set's values that also occur in the training data, or NaN without a test set. */
 function countKnown({ cells, testCells = [] }: RowProfile): number {
   const tested = new Set(testCells)
   return tested.intersection(new Set(cells.flat())).size / tested.size
 }
 
-/** Returns the share of the label's variance that the column explains, by the measure that suits its current role. */
+/** Estimates how much a wrong role for the column would matter, as a share of the label's variance. */
 function getStake(
   { alone, added, unordered, trend }: GroupEffect,
   { column, role }: Pick<Doubt, 'column' | 'role'>,

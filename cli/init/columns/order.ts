@@ -15,11 +15,11 @@ import { findColumn } from './target.ts'
 
 export interface Order extends Omit<Grouping, 'group'> {
   readonly fields: Pick<DatasetFields, 'time' | 'groupBy'>
-  /** The comments that the manifest gets for `fields`. */
+  /** The YAML comments that explain `time` and `groupBy` in the generated manifest. */
   readonly reasons?: { readonly time: string; readonly groupBy: string }
   /** The times of each group on each node, in milliseconds. They are NaN without a time column. */
   readonly series: readonly (readonly number[])[]
-  /** The number of rows in the longest series of a node, for the node where that number is smallest. */
+  /** Every node has a series of at least this many rows. It limits how long a window can be. */
   readonly shortestNode?: number
   readonly holdsOutGroups?: boolean
 }
@@ -86,7 +86,7 @@ export function findOrder(columns: readonly RowProfile[], request: OrderRequest)
   }
 }
 
-/** With `--epsilon`, chooses groups that keep each person in one series, because the guarantee is per series. */
+/** With `--epsilon`, puts all rows of a person into one series, because differential privacy protects each series. */
 export function protectSeries(
   columns: readonly RowProfile[],
   groups: readonly RowProfile[],
@@ -99,7 +99,7 @@ export function protectSeries(
   const guess = guessUnit(columns, request, groups[0])
   if (!guess?.group) return unchanged
   const { group, ...unit } = guess
-  // If each person is already within one group, keep the groups. Grouping by person would only shorten the series.
+  // Keep groups that already contain whole people, such as households. One series per person would only be shorter.
   const isLarger = (outer: RowProfile): boolean =>
     isConstantWithin(outer, group) && !isConstantWithin(group, outer)
   return groups.length > 0 && groups.every(isLarger) ? unchanged : { groups: [group], ...unit }

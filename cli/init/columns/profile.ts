@@ -35,13 +35,13 @@ export const REASONS = {
 }
 type Kind = keyof typeof REASONS
 
-/** What every kind of source knows about a column. */
+/** The statistics of a column. Every data source (files, a sensor or sites) provides them. */
 export interface Profile {
   readonly name: string
   readonly kind: Kind
   /** How often each cell occurs on each node, and then in the test set. */
   readonly counts: readonly ReadonlyMap<string, number>[]
-  /** Returns the count, mean and variance for each node and then the test set, scaled from a sample to all rows. */
+  /** Estimates the column's count, mean and variance: one entry per node, and a last one for the test set, if any. */
   readonly measure: () => Moments[]
   /** Set if `values` lacks some of the column's numbers, because a site reported only their quantiles. */
   readonly hasUnlisted?: boolean
@@ -51,7 +51,7 @@ export interface Profile {
   readonly missing: ReadonlyMap<string, number>
   /** Texts such as NA that usually mean "missing", but are kept as categories of this column. */
   readonly markers?: readonly string[]
-  /** Set if the column is a sensor's counter: its value rose with every message, before messages became rows. */
+  /** Set if the column comes from a sensor field that counts up with each message, such as a sequence number. */
   readonly isCount?: boolean
   /** Set if the user has named the column in `--category` or `--number`. */
   readonly answer?: 'category' | 'number'
@@ -75,7 +75,7 @@ export const hasRows = (column: Profile | undefined): column is RowProfile =>
 
 /** The statistics of a column on one node, without its rows, as in a site's description. */
 export interface ColumnSummary extends Omit<Cells, 'first'> {
-  /** The moments of the numbers that `counts` does not list. */
+  /** The count, mean and variance of the numbers that a site summarized instead of listing them in `counts`. */
   readonly unlisted?: Moments | undefined
 }
 
@@ -135,7 +135,7 @@ export function profileSummaries(nodes: readonly Table<ColumnSummary>[]): Profil
   )
 }
 
-/** Matches the tables' columns by name. Returns each name with its column in every table, or undefined if absent. */
+/** Matches columns across tables by name. Each name gets one entry per table, undefined if the table lacks it. */
 function alignColumns<Part>(
   nodes: readonly Table<Part>[],
   test?: Table<Part>,

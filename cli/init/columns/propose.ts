@@ -1,4 +1,4 @@
-// Turns the profiles of a source's columns into decisions. It does no I/O.
+// Proposes the manifests' settings from the statistics of the data's columns. It does no I/O.
 import { isMissing } from '#data-readers/table/missing.ts'
 import {
   type DatasetFields,
@@ -30,7 +30,7 @@ import { measureScales, STANDARD_REASON } from './scales.ts'
 import type { ProfiledSource } from './source.ts'
 import { getLearnedLabel, proposeScoring, type Target, type TargetFlags } from './target.ts'
 
-/** Throws a Question if the user must supply a missing flag. `model` has the inputs and outputs of the user's model. */
+/** Throws a `Question` if a flag such as `--label` is needed. `model` is set if the user supplied a model file. */
 export function proposeForColumns(source: ProfiledSource, flags: TargetFlags, model?: ModelPorts): Proposal {
   const choice = chooseColumns(source, flags, model)
   const { target, inputs, order } = choice
@@ -108,12 +108,15 @@ function listRemarks(source: ProfiledSource, choice: ColumnChoice, flags: Target
       compared.filter(({ kind }) => kind !== 'time'),
       target,
     ),
-    // A value that few groups have may identify a person. Groups that are not held out are mostly machines.
+    // Warn of categories that few patients have. Groups that are not held out are usually machines, so skip those.
     ...describeListed(listed, order.holdsOutGroups ? groups : []),
   ]
 }
 
-/** Warns that a short recording can mislead: a filling tank looks like a counter, a set point like a device address. */
+/**
+ * Warns of inputs dropped after only a short recording, in which a filling tank's level can look like a counter, and
+ * a set point like a device's address.
+ */
 function warnOfBriefSigns({ all }: ColumnChoice): Remark[] {
   const doubted = all.filter(({ kind, isNumeric }) => isNumeric && (kind === 'counter' || kind === 'address'))
   if (doubted.length === 0) return []

@@ -1,4 +1,4 @@
-// Tells good quality flags from bad ones, for files and messages. Proposes to keep only the good rows of a file.
+// Interprets the quality flags of sensor readings, such as Good or Bad, and proposes to drop a file's bad rows.
 import { UA_UNCERTAIN } from '#edge-agent/collector/payloads/quality.ts'
 import { sum, sumBy } from '#util/sum.ts'
 import { type Remark, warn } from '../decisions.ts'
@@ -20,7 +20,7 @@ const DA_OVERRIDE = 0xd8
 /** OPC DA quality codes below this mean bad or uncertain. Sparkplug B adds the code 500 (STALE) for a stale value. */
 const DA_UNUSED = 0x80
 const STALE = 500
-/** Words that always mark a bad reading, and never a machine's state. */
+/** Flags that can only mean a bad reading, unlike a word such as "fault", which may be the machine's state. */
 const KNOWN_BAD = /^(?:bad|uncertain|questionable|suspect|invalid|false$)/i
 
 export interface Quality {
@@ -32,7 +32,7 @@ export interface Quality {
 export interface RatedFlags {
   readonly good: string[]
   readonly others: string[]
-  /** Whether every flag in `others` is assumed to mark a bad value. */
+  /** Whether the flags in `others` probably all mean a bad reading. `areKnown` is the stricter test. */
   readonly areBad: boolean
   /** Whether every flag in `others` is a standard word or code for "bad", so the column is surely a quality flag. */
   readonly areKnown: boolean

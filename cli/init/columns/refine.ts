@@ -1,5 +1,5 @@
-// Refines the kinds of columns by comparing rows. It finds counters, device addresses and columns that may name people,
-// and keeps markers such as NA as categories.
+// Corrects the kind that was guessed from each column's values alone. It finds counters, device addresses and columns
+// that may name people, and keeps texts such as NA as categories.
 import { PERSON, THING, toPlain } from '#data-readers/cells/names.ts'
 import { listSteps } from '#data-readers/cells/table.ts'
 import { sumBy } from '#util/sum.ts'
@@ -11,25 +11,25 @@ import { hasNameForm, rateSubjects, staysOnNodes } from './subjects.ts'
 
 /** Only this many rows of each series are examined to detect a counter. */
 const MAX_ROWS = 2000
-/** Detecting a counter takes this many steps (differences between rows). Fewer steps may be equal by chance. */
+/** A series needs at least 4 steps (differences between rows) to show a counter. Fewer may be equal by chance. */
 const MIN_STEPS = 4
 /**
- * A column is a counter if `share` of its steps equal the usual increment, within 1/`jitterParts` of that increment.
- * Multiples of the increment, up to `lost` times, also count, because messages get lost.
+ * How evenly a counter must rise. If it usually rises by 10, then 80 % of its steps must be 10 ± 1, or, because
+ * messages get lost, 20, 30 or 40 ± 1.
  */
 const REGULAR = { share: 0.8, jitterParts: 10, lost: 4 }
 /** This quantile of the steps estimates a counter's increment. It is low because lost messages make steps larger. */
 const UNIT_QUANTILE = 0.25
-/** Unique integers suggest row numbers only if as many random integers in their range would repeat this often. */
+/** Integers that never repeat suggest row numbers only if chance alone would have produced at least 10 repeats. */
 const MIN_EXPECTED_REPEATS = 10
-/** Unsorted integers count as row numbers only if they fill this share of their range. */
+/** Shuffled row numbers must cover at least half of their range, such as 500 of the numbers from 1 to 1000. */
 const MIN_FILLED = 0.5
 
 /** The rows of one subject on one node, from the oldest to the newest. */
 interface Series {
   readonly node: number
   readonly rows: readonly number[]
-  /** The time of the first row, and of the row after MIN_STEPS steps. */
+  /** `startMs` is the time of the first row, and `laterMs` the time MIN_STEPS rows later. */
   readonly startMs: number
   readonly laterMs: number
 }
@@ -52,9 +52,9 @@ export function refineColumns(
   )
   const people = findPeople(open, others)
   const { devices, series } = findDevices(others, keys, order)
-  // An integer that is constant per device counts as the device's address only if `groupBy` names the devices. Guessed
-  // devices are too uncertain. If the groups are held-out subjects, such a constant (a patient's weight) is a useful
-  // input.
+  // An integer that is constant per group, such as a unit number, may be a device's address. Assume that only if
+  // `groupBy` is set, since guessed devices are too uncertain. Held-out groups are usually people, whose constants
+  // (a patient's weight) are useful inputs.
   const mayBeAddress = ({ isNumeric, isInteger }: Profile): boolean =>
     !isNumeric || (isInteger && keys.length > 0 && !order.holdsOutGroups)
   const findKind = (column: RowProfile): Profile['kind'] | undefined => {
@@ -104,7 +104,7 @@ function findPeople(open: readonly RowProfile[], all: readonly RowProfile[]): Se
 const isNamedPerson = ({ name, values }: Profile): boolean =>
   PERSON.test(toPlain(name)) && ![...values.keys()].every((text) => /^(?:y(?:es)?|no?)$/i.test(text))
 
-/** Splits timed rows into one series per device. Without `keys`, it guesses which columns identify the device. */
+/** Splits the rows into one time series per device. `keys` are the device's ID columns, which are guessed if empty. */
 function findDevices(
   columns: readonly RowProfile[],
   keys: readonly RowProfile[],
@@ -152,7 +152,7 @@ function numbersRows({ cells, testCells = [], isInteger, missing }: RowProfile):
   )
 }
 
-/** Whether the column rises evenly in each series. False for an age, which restarts with each new engine. */
+/** Whether the column is a counter, such as a message number. An age, which restarts with each new engine, is not. */
 function countsUp(column: RowProfile, series: readonly Series[]): boolean {
   if (!column.isNumeric) return false
   const all = series.map(({ node, rows }) => readCounts(rows.map((row) => column.cells[node]?.[row] ?? '')))
@@ -160,7 +160,7 @@ function countsUp(column: RowProfile, series: readonly Series[]): boolean {
   return long.length > 0 && long.every(risesEvenly) && !restartsLater(all, series)
 }
 
-/** Whether the values rise by a steady increment. The increment is rounded, as a row may average several messages. */
+/** Whether the values rise in equal steps. The usual step is rounded, because a row may average several messages. */
 function risesEvenly(values: readonly number[]): boolean {
   const steps = listSteps(values)
   const usual = Math.round(getQuantile(steps, UNIT_QUANTILE))
@@ -180,7 +180,7 @@ function risesEvenly(values: readonly number[]): boolean {
   )
 }
 
-/** Whether most series begin with the same number, although they begin at different times. */
+/** Whether the count restarts for each series, as when engines enter service in different months, all at cycle 1. */
 function restartsLater(all: readonly (readonly number[])[], series: readonly Series[]): boolean {
   const [most = []] = [...Map.groupBy(series, (_, at) => all[at]?.[0]).values()].sort(
     (one, other) => other.length - one.length,

@@ -10,7 +10,7 @@ import type { Target } from './target.ts'
 export interface ProfiledSource {
   /** The number of rows of each node. */
   readonly nodes: ReadonlyMap<string, number>
-  /** Each is a RowProfile, unless the source provides only statistics and no rows, as sites do. */
+  /** The columns. They include their cells (RowProfile), except from sites, which report only statistics. */
   readonly columns: readonly Profile[]
   /** The time and group columns. Required if the source has no rows from which to infer them. */
   readonly order?: Order | undefined
@@ -20,9 +20,9 @@ export interface ProfiledSource {
   readonly examinedRows: number
   /** Whether the data may have missing values that the profiles do not show, as when only the first rows were read. */
   readonly mayLack: boolean
-  /** Whether the rows are a short excerpt of those that will be trained on. */
+  /** Whether the rows are only a short recording of a sensor, which will collect more before training. */
   readonly isExcerpt?: boolean
-  /** Returns advice on how to map a column's values to others, for nodes that spell them differently. */
+  /** Returns the advice to print if nodes spell a column's values differently, such as "M" and "male". */
   readonly adviseMapping?: (column: string) => string
   /** The settings and remarks that resulted from reading the source. */
   readonly decisions: readonly Decision[]

@@ -38,7 +38,7 @@ const MIN_REPEATS = { person: 1.1, other: 1.5 }
 const MAX_RUNS_PER_VALUE = 1.5
 const MIN_RUN_ROWS = 3
 const FULL_NAME = /^\p{Lu}[\p{L}'.-]*,?(?: [\p{L}'.-]+){0,2} \p{Lu}[\p{L}'.-]*$/u
-/** In a column of people's names, this share of the values look like full names, and this share of the words differ. */
+/** A column holds people's names if 70 % of its values look like "Ann Lee", and 70 % of their words are distinct. */
 const MIN_NAMES = 0.7
 export const MIN_UNSHARED = 0.9
 
@@ -55,7 +55,7 @@ export function isDiscrete({ kind, isInteger, size }: RowProfile): boolean {
     : ['category', 'identifier', 'counter', 'text'].includes(kind)
 }
 
-/** Returns the columns that may identify subjects, likeliest first. `findSubjects` then drops attributes like age. */
+/** Returns the columns that may identify subjects, likeliest first. They may still include attributes, such as age. */
 export function rateSubjects(columns: readonly RowProfile[]): Subject[] {
   const rated = columns.filter(mayIdentify).flatMap((column) => rate(column, columns) ?? [])
   return rated.sort((one, other) => other.score - one.score)
@@ -102,7 +102,7 @@ function rateNamed(
   return 10 + sum([4 * Number(isPerson), 2 * Number(isWord), Number(isApart), Number(isRun)])
 }
 
-/** Whether the column counts 1, 2, 3… like a visit number. False if it has attributes such as an age, as an ID has. */
+/** Whether the column is a visit number (1, 2, 3…) rather than an ID. An ID would determine columns such as the age. */
 const countsWithinSubjects = (column: RowProfile, columns: readonly RowProfile[]): boolean =>
   isCounter(column) && !isDescribed(column, columns)
 

@@ -19,7 +19,7 @@ export interface Target {
   readonly classes?: readonly string[]
   readonly output: NonNullable<ModelFields['outputs']>[number]
   readonly reason: string
-  /** Set if the source does not show how often each class occurs. The second class is then assumed to be rare. */
+  /** Set if the classes' frequencies are unknown, as with `--events`. The second class is then assumed to be rare. */
   readonly isUncounted?: boolean
 }
 

@@ -12,7 +12,7 @@ const GAP_STEPS = 1.5
 /** If gaps are frequent, as weekends are in business days, skipping their windows would leave too few. */
 const MAX_SKIPPED_WINDOWS = 0.25
 
-/** Sets the size of the input's window, unless the model fixes it (`window.rows` > 0). `rows` is from `--window`. */
+/** Chooses the number of rows in the input's window. A size that the model or `--window` prescribes is kept. */
 export function withWindow(
   input: Input,
   order: Order,
@@ -34,7 +34,7 @@ export function withWindow(
   return { ...input, window: { ...window, ...chosen, ...(fixed > 0 && { rows: fixed }) } }
 }
 
-/** Whether each node has a series long enough for several windows of `rows` rows, and no series repeats a timestamp. */
+/** Whether the data suits windows of `rows` rows: every node can fill several, and no series repeats a timestamp. */
 export function fitsWindow({ series, shortestNode = Infinity }: Order, rows: number): boolean {
   return shortestNode >= MIN_WINDOWS_PER_SERIES * rows && !hasRepeatedTimes(series)
 }

@@ -1,4 +1,4 @@
-// Sizes the built-in model for a proposal.
+// Builds the untrained built-in model, sized for the proposed inputs and outputs.
 import { sum } from '#util/sum.ts'
 import type { Draft } from '../proposal.ts'
 import { buildModel } from './build-model.ts'

@@ -14,8 +14,8 @@ export function describeBuiltIn(draft: Draft, target: Target): Decision[] {
 }
 
 /**
- * A forecast's label is both an input and the output, and this gives both the same fixed scale. Standard scales would
- * differ slightly, so the untrained built-in model would not predict "no change" from the last input.
+ * Gives a forecast's label the same fixed scale as an input and as the output. The untrained model then predicts "no
+ * change". With `Standard` scaling, the two scales would differ slightly.
  */
 function shareLabelScale({ model, rows }: Draft, { task, label, output }: Target): Decision[] {
   if (task !== 'forecast' || !label || !output.scale) return []

@@ -45,8 +45,8 @@ export function proposeTrees(draft: Draft): Decision[] {
 }
 
 /**
- * Warns if the rows of one group, such as a patient, could fill a leaf, which would reveal that group's label.
- * `largestGroup` covers only the rows that were read, so each node's mean group size is considered too.
+ * Warns if one group, such as a patient, has enough rows to fill a tree's leaf, which would reveal its label.
+ * `init` may have read only part of the data, so it checks the mean group size as well as the largest group it saw.
  */
 function warnOfLeaves({
   largestGroup,
@@ -107,7 +107,7 @@ function proposeMasks(nodes: number): Decision[] {
   ]
 }
 
-/** Lets rows with a missing value or an unknown category get a prediction, because trees can handle both. */
+/** Adds settings so that rows with a missing value or an unknown category get a prediction. Trees can handle both. */
 function proposeGaps({ model: { inputs: [input] = [] }, dataset, sensor, decisions }: Draft): Decision[] {
   const { columns = [] } = input ?? {}
   const derived = new Set<unknown>(Object.values(dataset.calendar ?? {}))

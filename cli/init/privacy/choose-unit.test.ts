@@ -15,7 +15,7 @@ interface Row {
   readonly node: number
   readonly patient: number
   readonly stay: number
-  /** The number of this stay among those of its patient. */
+  /** 0 for the patient's first stay, 1 for the second, and so on. */
   readonly visit: number
   readonly row: number
 }

@@ -9,19 +9,19 @@ import { type Remark, warn } from '../decisions.ts'
 import { findIdentifiers, type Identifier, staysEqual } from './identifiers.ts'
 
 /**
- * An outer unit with more inner units than this, on average, is not a person: a patient has a few stays, but a ward has
- * many patients. `described` applies if the outer unit has attributes, such as an age. A limit that is too high is
- * safe, because protecting a whole ward also protects its patients.
+ * Tells people from larger units: a patient has at most about 8 stays on average, but a ward has more patients. The
+ * limit is 16 if the outer unit has attributes such as an age. Too high a limit is safe, because protecting a whole
+ * ward also protects its patients.
  */
 const MAX_INNER_UNITS = { bare: 8, described: 16 }
-/** An outer unit needs this many inner units on average. With fewer, it may be a birth date that some people share. */
+/** Patients must average at least 1.15 stays. A column with fewer may be a birth date that a few people share. */
 const MIN_INNER_UNITS = 1.15
 /** Limits the work, because every pair of candidates is compared. */
 const MAX_CANDIDATES = 32
 
 type UnitRequest = Pick<GroupRequest, 'nodes' | 'splitBy'>
 
-/** Finds the ID columns, and the one for the person. The column `guessed` is a candidate even if it has few values. */
+/** Finds all ID columns and picks the one that identifies people. `guessed` is considered even if it has few values. */
 export function findPerson(
   columns: readonly RowProfile[],
   { nodes = 1, splitBy }: UnitRequest,
@@ -34,7 +34,7 @@ export function findPerson(
     .slice(0, MAX_CANDIDATES)
   const enough = Math.max(MANY_SUBJECTS * tables, 2 * nodes)
   const numerous = repeated.filter(({ column, units }) => column === guessed || units >= enough)
-  // A column with few values (3 machines) is a candidate only if it contains the units of a column with many values.
+  // A column with few values, such as 3 machines, qualifies only if it groups many IDs, such as the machines' runs.
   const candidates = repeated.filter((outer) =>
     numerous.some((inner) => inner === outer || contains(outer, inner)),
   )
@@ -45,7 +45,7 @@ export function findPerson(
   return { person, identifiers }
 }
 
-/** Sorts the likeliest person first. Patients outnumber nurses, have more attributes and stay on one node. */
+/** Sorts likely person IDs first. For example, patients outnumber nurses, have more attributes and stay on one node. */
 function byLikelihood(one: Identifier, other: Identifier): number {
   const rate = ({ units, attributes, isCode, isPerson, isApart, column }: Identifier): number[] => [
     units * (1 + attributes) * (isCode || isPerson ? 2 : 1) * (isApart ? 2 : 1),
@@ -82,12 +82,12 @@ function replaces(outer: Identifier, inner: Identifier): boolean {
   return contains(outer, inner) && (outer.isCode || outer.isPerson || hasSeveral(outer, inner))
 }
 
-/** Whether `outer` groups many people, like a ward. Having most of the attributes suggests that it is one person. */
+/** Whether `outer` is a group of people, like a ward, rather than one person with several stays. */
 function isCrowd(outer: Identifier, inner: Identifier, all: readonly Identifier[]): boolean {
   if (!contains(outer, inner)) return false
-  // Count the attributes that only `inner` has. Its total also includes `outer` and the attributes of `outer`.
+  // `inner.attributes` also counts the `outer` column and its attributes, so subtract those.
   const own = inner.attributes - outer.attributes - 1
-  // If `inner` is clearly the person, `outer` is something shared, like a doctor, however few people share it.
+  // If `inner` is clearly the person, `outer` is something like their doctor, even if each doctor has few patients.
   if (inner.isPerson && !outer.isPerson && own > outer.attributes) return true
   const most = outer.attributes > 0 ? MAX_INNER_UNITS.described : MAX_INNER_UNITS.bare
   if (inner.units <= most * outer.units) return false
@@ -96,7 +96,7 @@ function isCrowd(outer: Identifier, inner: Identifier, all: readonly Identifier[
   return outer.attributes <= Math.max(own, 1)
 }
 
-/** Guesses which column identifies the person to protect. `guessed` is an earlier guess, made for holding out rows. */
+/** Guesses which column identifies the person to protect. `guessed` is the grouping column found so far, if any. */
 export function guessUnit(
   columns: readonly RowProfile[],
   request: UnitRequest,
@@ -131,7 +131,7 @@ function warnOfSkipped(column: RowProfile): Remark[] {
   return count > 0 ? [warn(column.name, evidence)] : []
 }
 
-/** Keeps the user's groups, but warns if a person is in several groups. It removes only obvious IDs from the inputs. */
+/** Checks the user's groups, and warns if one person's rows span several. Lists obvious ID columns in `omitted`. */
 export function checkUnit(
   columns: readonly RowProfile[],
   request: UnitRequest,

@@ -1,5 +1,5 @@
-// Finds every column whose values may identify something with several rows, such as a patient, a stay or a ward.
-// The order of the rows does not matter, and each column is compared with a bounded number of others.
+// Finds the columns that may hold IDs, such as those of patients, hospital stays or wards. It works on unsorted rows,
+// and stays fast on wide tables by comparing each column with only a sample of the others.
 import { isNamedLikeSubject, PERSON, toPlain } from '#data-readers/cells/names.ts'
 import { listSteps } from '#data-readers/cells/table.ts'
 import { spreadIndices } from '#simulation/fleet/listed-files.ts'
@@ -21,7 +21,7 @@ export interface Identifier {
   readonly column: RowProfile
   /** The number of different values, summed over the nodes. */
   readonly units: number
-  /** A sample of the rows that repeat a value. */
+  /** A sample of pairs of rows with the same ID: the ID's first row and a later one. */
   readonly repeats: readonly Repeat[]
   /** The number of other columns that are constant for each ID, as age and sex are for a patient. */
   readonly attributes: number
@@ -34,28 +34,28 @@ export interface Identifier {
 
 const MAX_MISSING_SHARE = 0.25
 const MAX_COMPARED = { columns: 64, rows: 2000 }
-/** An attribute may differ in this share of the rows that repeat an ID, to allow for typing errors. */
+/** A patient's age may differ between 1 % of the compared rows and still count as constant, to allow for typos. */
 const MAX_EXCEPTIONS = 0.01
 /**
- * The share of a column's values that must repeat for it to be an ID. `code` applies if the values look like IDs
- * (`isCode`). `other` is higher, because measurements repeat by chance.
+ * In an ID column, at least this share of the values occur in several rows: 1 % if they look like IDs (`isCode`),
+ * and otherwise 15 %, because measurements also repeat by chance.
  */
 const MIN_REPEATED = { code: 0.01, other: 0.15 }
-/** If the nodes share a column's values, it needs this many distinct values per node to be an ID and not a category. */
+/** A column whose values occur on several nodes needs 30 distinct values per node to be an ID, not a category. */
 const MIN_SHARED_UNITS = 30
-/** A column that is constant per ID is an attribute only if chance would have made it differ in this many rows. */
+/** A column may be constant per ID by luck. It is an attribute only if chance predicts at least 10 mismatches. */
 const MIN_AGREEMENTS = 10
 /** Numbers with this many digits look like IDs. Weights in grams and postal codes have fewer. */
 const MIN_CODE_DIGITS = 6
-/** Sorted values count as consecutive IDs if this share of the steps between them equals the smallest step. */
+/** Numbers look like consecutive IDs if 90 % of the gaps between them are the smallest gap, as in 101, 102, 103…. */
 const MIN_DENSE_SHARE = 0.9
-/** Values are sparse if their median step is this many times the smallest. Sparse values rarely repeat by chance. */
+/** Numbers like 17, 18, 950, 2310 rarely repeat by chance: their median gap is at least 10 times the smallest. */
 const MIN_SPARSE_RATIO = 10
-/** Consecutive integers from 0 or 1 look like IDs only if there are more than this many. Fewer may be percentages. */
+/** The integers from 0 to 100 may be percentages, so a numbering needs more values than that to be surely an ID. */
 const MAX_SCALE_VALUES = 101
 const COMPACT_DATE = /^(?:19|20)\d\d(?:0[1-9]|1[0-2])[0-3]\d$/
 
-/** With `isOneTable`, the nodes are parts of one table, so a value on several nodes may still be an ID. */
+/** `isOneTable` means that the nodes are parts of one table, so the same ID may occur on several nodes. */
 export function findIdentifiers(columns: readonly RowProfile[], isOneTable: boolean): Identifier[] {
   const subjects = new Set([
     ...findSubjects(columns).map(({ column }) => column),
@@ -84,8 +84,8 @@ export function findIdentifiers(columns: readonly RowProfile[], isOneTable: bool
 }
 
 /**
- * Whether a column with repeated values is an ID. One sign is that the nodes share almost no values (`isApart`). That
- * sign does not count for a column named like a quantity, such as `year` or `age`.
+ * Whether a column with repeated values is an ID. Values that differ between nodes suggest so, unless the column has
+ * a name like `year` or `age`: nodes may simply hold different years.
  */
 function showsIdentity({ column, units, attributes, isApart }: Identifier, isEvident: boolean): boolean {
   const isMany = units >= MIN_SHARED_UNITS * column.cells.length
@@ -120,7 +120,7 @@ function indexRows({ cells, missing, isNumeric }: RowProfile) {
   }
 }
 
-/** `isCode` is true if the values look like IDs. `isEvident` is true if they are also unlikely to repeat by chance. */
+/** `isCode` means that the values look like IDs. `isEvident` means that equal values are hardly a coincidence. */
 function describeForm(
   column: RowProfile,
   values: readonly string[],
@@ -159,8 +159,8 @@ export function staysEqual({ cells, missing }: RowProfile, repeats: readonly Rep
 }
 
 /**
- * Whether the column's values go back and forth when the rows are sorted by the supposed ID, as a real attribute's do.
- * If they do not, the supposed ID may be a quantity such as the age, and the column may be the age group.
+ * Tells a real attribute, like a patient's sex, from a binned copy of the supposed ID, like the age group of an age.
+ * With the rows sorted by ID, a real attribute goes back and forth (F, M, F), but a bin never returns.
  */
 function variesFreely(
   { cells, missing }: RowProfile,

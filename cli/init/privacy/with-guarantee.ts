@@ -57,8 +57,8 @@ function checkCoverable({ task, model, dataset }: Draft, choice: ModelChoice): v
 }
 
 /**
- * Hides which input columns have missing cells. Setting the columns again drops their comments, which count those
- * cells. For a built-in model, every column also gets a fill value, which keeps rows with an unknown category too.
+ * Keeps the manifest from revealing which columns have missing cells. Setting the columns again drops the YAML comments
+ * that count those cells. With a built-in model, all columns get a fill value, which also covers unknown categories.
  */
 function hideGaps({ model: { inputs = [] } }: Draft, choice: ModelChoice): Decision[] {
   const fill = (column: ColumnFields): ColumnFields => (choice === 'file' ? column : withFillValue(column))

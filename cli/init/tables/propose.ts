@@ -91,7 +91,7 @@ function findQuality(
   )
 }
 
-/** Pivots a table of (time, tag, value) rows into one column per tag. `step` configures nodes to do the same. */
+/** Pivots (time, tag, value) rows into one column per tag. The returned `step` makes the nodes pivot their data too. */
 function profileLongTable(
   data: Tables,
   { columns, ...long }: LongColumns & { readonly columns: readonly RowProfile[] },
