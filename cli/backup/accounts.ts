@@ -59,7 +59,7 @@ function mergeEntries(live: Entry, saved: Entry | undefined): Entry {
   if (!saved) return live
   const merged =
     saved.spent <= live.spent ? live : { ...saved, reserved: Math.max(saved.reserved, live.reserved) }
-  // Keep the higher count of rounds known to have run, so that correcting the charge later cannot refund those rounds.
+  // The owner can later lower the charge to `knownSpent` rounds. Keep the higher value, so no real round is refunded.
   const knownSpent = Math.max(countKnown(live), countKnown(saved))
   return knownSpent > countKnown(merged) ? { ...merged, knownSpent } : merged
 }

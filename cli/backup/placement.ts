@@ -30,9 +30,9 @@ export interface HubPlacement {
   readonly commands: string[]
   /** The host of a volume that the hub can no longer use. */
   readonly abandonedHost: string | undefined
-  /** The claim's storage class, if the chart names another one. */
+  /** The storage class of the hub's existing claim. Set only if the chart now asks for a different class. */
   readonly abandonedClass: string | undefined
-  /** The chart's storage class, if it differs from the claim's and does not exist in the cluster. */
+  /** Set if the chart asks for a new storage class that does not exist in the cluster. */
   readonly missingClass: string | undefined
   /** The hub's nodes, if all of them are cordoned. */
   readonly cordoned: string[]

@@ -30,8 +30,8 @@ export function getCells(object: KubeObject, now: number): Cell[] {
 }
 
 /**
- * Replaces the columns for the metric's name and coverage with a legend line, because extra columns would break scripts
- * that parse the table. It also drops the ATTENTION column, because the callers describe problems in full.
+ * Removes the columns METRIC-NAME, COVERAGE and ATTENTION, because extra columns would break scripts that parse the
+ * CLI's tables. The first two become a legend line. ATTENTION is not needed, as the CLI describes problems in full.
  */
 export function splitMetricName(all: readonly Cell[]): { cells: Cell[]; legend: string | undefined } {
   const name = all.find(({ column }) => column === METRIC_NAME_COLUMN)?.text

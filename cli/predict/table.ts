@@ -112,7 +112,7 @@ function describeAbsent(error: unknown, folder: string | undefined): string | un
   return `it has no column ${lacking}, but ${present}; correct the names, or add --folder if the campaign's data set renames or derives columns, names a sheet or has a long table`
 }
 
-/** Adds a reason for each row that lacks a required value. */
+/** Records in `reasons` that a row gets no prediction if it lacks a required value. */
 function checkValues(rows: Rows, { optionalColumns, padding }: Settings, reasons: Map<number, string>): void {
   const { features, numbers } = rows
   const names = toArrayNames(rows.featureColumns, rows.arrays)

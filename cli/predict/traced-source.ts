@@ -16,7 +16,7 @@ interface Trace {
   readonly kept: Map<string, string[]>
   readonly reasons: Map<number, string>
   readonly strays: number[]
-  /** Maps each column to the rows in which it has an unknown category. Empty if rows are combined into time steps. */
+  /** For each column, the rows whose value is not a known category. Empty if rows are combined into time steps. */
   readonly unknown: Map<string, Set<number>>
 }
 

@@ -36,8 +36,8 @@ export async function printRefit(text: string, flags: ReaderFlags): Promise<void
     printNote(
       `a network continues from the model's current version, and ${newest} is newer than the result of ${original}, ${status.modelVersion ?? ''}`,
     )
-  // Copy the purpose, because a site's approval depends on it. Do not copy labels, because a GitOps tool that tracks
-  // its objects by label might prune the refit.
+  // Copy the purpose annotation, because site owners approve a campaign for its stated purpose. Do not copy labels: a
+  // GitOps tool could take the refit for one of its own objects, and prune it.
   const purpose = metadata.annotations?.[PURPOSE_ANNOTATION]
   const manifest = {
     apiVersion: API_VERSION,

@@ -25,7 +25,7 @@ const KEEP_GROUPS =
 const KEEP_MANIFEST =
   'Recreate the EdgeModel without this. Or keep its manifest and apply it after the next upgrade; the older release cannot manage the model until then.'
 
-/** Fields that are only informational, so losing them to an older CRD does not block a rollback. */
+/** Fields that an older CRD drops without harm, so they do not block a rollback. */
 const EXPENDABLE = ['account.entries[].knownSpent']
 
 const KIND_REMEDIES: Record<string, string> = {

@@ -59,7 +59,7 @@ function describeVersions(model: EdgeModelResource): RolloutReport {
   return { text, outcome: isDone ? 'succeeded' : 'running' }
 }
 
-/** Whether a newer version awaits its rollout. Just after a push, the status still says that all nodes are updated. */
+/** Whether a new version has yet to roll out. Right after a push, "all nodes updated" still refers to the old one. */
 function hasNext({ rollout, versions }: EdgeModelStatus): boolean {
   if (!rollout) return false
   const { stableVersion = 0, refusedVersions = [], waitingVersions } = rollout

@@ -1,4 +1,4 @@
-// Checks that a folder's campaigns can have a refit, and reports its result.
+// Supports `simulate --refit`: checks that the campaigns can be refitted, and formats the results of the refits.
 import { findCondition } from '#crds/common/find-condition.ts'
 import { publishesModel } from '#crds/federated-round/spec-access.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'

@@ -97,7 +97,7 @@ it('says that the newest rows are not learned, and learns them in a refit', asyn
     'f',
   ])
 
-  // A refit holds out fewer samples. The folder's next campaign must not inherit that split.
+  // Add a second, identical campaign. It must give the same parameters, although the first one's refit runs in between.
   const path = join(dir, 'f/manifests/federated-round.yaml')
   writeFileSync(join(dir, 'f/manifests/g.yaml'), readFileSync(path, 'utf8').replace('name: f', 'name: g'))
   expect(await run('simulate f --skip-alone --refit')).toMatch(/\nparameters +(\w+) +\1\n/)

@@ -181,7 +181,7 @@ async function reportResults(
     print('\nOnly the verdicts cover all seeds. The other results and the files are those of the first.')
   for (const line of [...formatSummary(runs), ...formatPrivacy(runs, comparisons)]) print(line)
   for (const [name, verdict] of verdicts) {
-    // With --refit, drop `heldOut`, so that the verdict does not advise a refit.
+    // `heldOut` makes the verdict suggest --refit, so drop it if the user has already passed that flag.
     const shown = flags.refit ? { ...verdict, heldOut: undefined } : verdict
     print(formatVerdictSection(shown, name, getOutputWidth()))
   }

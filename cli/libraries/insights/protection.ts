@@ -29,8 +29,8 @@ export function describeProtection(
 }
 
 /**
- * Finds the budget's entry for the campaign if it charges more rounds than are known to have run. After a restore from
- * a backup, the entry has the campaign's old UID, `observedUid`.
+ * Returns the campaign's entry in the budget, but only if it charges for rounds that may never have run. A restore from
+ * a backup changes the campaign's UID, so look the entry up by the original one, `observedUid`.
  */
 export const findUnconfirmedEntry = (
   { metadata, status }: Campaign,

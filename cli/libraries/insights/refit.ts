@@ -5,7 +5,7 @@ import { REFIT_HOLDOUT } from '#federation/campaign-types.ts'
 
 export const REFIT_SUFFIX = '-refit'
 
-/** Returns why a campaign cannot have a refit, with the remedy. */
+/** Returns why the campaign cannot be refitted and what to do instead, or undefined if it can be refitted. */
 export function findRefitObstacle(spec: FederatedRoundSpec, isAutoencoder: boolean): string | undefined {
   const { publishes, usesReaders } = getCampaignType(spec)
   const { holdoutFraction } = spec.evaluation
@@ -37,11 +37,11 @@ export function buildRefitSpec(
       holdoutFraction: REFIT_HOLDOUT,
       // Holding out even one whole group could cost a node a large part of its samples, so use Tail instead.
       split: split === 'Groups' ? 'Tail' : split,
-      // The refit does not stop early, but still measures the metric of `until`, for comparison with the first model.
+      // Keep measuring the early-stopping metric, so that users can compare the refit with the original campaign.
       ...(ofUntil && ofUntil !== 'loss' && { metrics: [...new Set([ofUntil, ...(metrics ?? [])])] }),
     },
     ...(evaluators && { evaluators: scoring }),
-    // `mustImprove` compares the metric of `until`, so keep `until`. With this patience, the refit never stops early.
+    // `mustImprove` takes its metric from `until`, so keep `until`, but with too much patience to ever stop early.
     ...(evaluators?.mustImprove && until && { until: { metric: until.metric, patience: rounds } }),
     publish: spec.publish === 'Never' ? 'Never' : 'OnCompletion',
   }

@@ -102,7 +102,7 @@ export interface SystemState {
   pods?: readonly SystemPod[] | undefined
   /** The nodes of `pods` that are known not to be Ready. */
   unreadyNodes?: readonly { name: string; since?: string | undefined }[] | undefined
-  /** Whether any node lacks the edge label. It is read only if one of `pods` cannot be scheduled. */
+  /** Whether the cluster has a node that is not an edge node. Only looked up if one of `pods` cannot be scheduled. */
   hasCloudNode?: boolean | undefined
   /** Whether any agent pod exists. */
   hasAgents?: boolean | undefined

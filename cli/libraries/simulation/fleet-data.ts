@@ -130,7 +130,10 @@ async function partitionSharedData(
   return { table, rows: new Map(names.map((name, index) => [name, parts[index] ?? new Uint32Array()])) }
 }
 
-/** These splits deal out single samples, so a device can train on the neighbors of another device's held-out samples. */
+/**
+ * Warns if the simulation spreads one time series or subject (such as a patient) over several devices. One device then
+ * trains on samples much like those that another holds out, which inflates the scores.
+ */
 export function warnOfScatteredSamples({ type }: Split, data: Iterable<DeviceData>): string[] {
   const [own] = data
   if (type === 'Folders' || type === 'Column' || !own || 'reason' in own || 'folders' in own.table) return []

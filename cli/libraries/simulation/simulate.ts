@@ -36,7 +36,7 @@ export interface SimulationOptions extends Pick<
   readonly pool: TrainerPoolOptions
   /** Whether a brief simulation uses only one of the pool's threads. */
   readonly savesThreads?: boolean
-  /** Whether a refit follows each completed campaign. A refit also requires `buildsModel` to be set. */
+  /** Whether to train each completed campaign again on nearly all samples (a refit). Requires `buildsModel`. */
   readonly refits?: boolean | undefined
   /** `folder` receives the compiler's output. */
   readonly startCompiler: (folder: string) => ModelCompiler
@@ -204,7 +204,7 @@ class TrainerPoolCache {
       const pool = new TrainerPool(this.#choosePool(data), data, test?.table)
       this.#last = { dataset, data, test, pool }
     } else if (round.spec.evaluation.holdoutFraction > this.#holdout) {
-      // A thread never holds out rows that an earlier Tail split used to train, so a larger holdout needs new threads.
+      // Threads remember which rows they trained on and never hold those out. To hold out more rows, start new threads.
       const { data, test, pool } = this.#last
       await pool.close()
       this.#last = { dataset, data, test, pool: new TrainerPool(this.#choosePool(data), data, test?.table) }

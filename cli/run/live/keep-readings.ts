@@ -42,7 +42,7 @@ export function keepReadings(stores: readonly Store[], print: (line: string) => 
   }
   let isEnding = false
   const onSignal = (name: NodeJS.Signals): void => {
-    // On the first signal, the run's own listener stops it gracefully. Only a repeated signal needs handling here.
+    // Another listener means that this is the first signal. The run then stops gracefully, which saves the readings.
     if (process.listenerCount(name) > 1 || isEnding) return
     isEnding = true
     print('The run ends as soon as the readings are saved.')

@@ -148,7 +148,7 @@ it('collects, trains, drives actuators, serves twins, loses a node, and ends its
 it.each(['SIGINT', 'SIGTERM'] as const)(
   'keeps the readings when a second %s cuts the stop short',
   async (signal) => {
-    // The run waits for this program to stop, so the second signal comes before the regular save.
+    // This program ignores SIGTERM. That delays the shutdown, so the second signal arrives before readings are saved.
     const stubborn = `process.on('SIGTERM', () => console.log('stays')); console.log(process.env.MQTT_URL); setInterval(() => {}, 1000)`
     const programs = [{ name: 'app', command: ['node', '-e', stubborn] }]
     writeFileSync(join(folder, 'tributary-run.yaml'), JSON.stringify({ programs }))

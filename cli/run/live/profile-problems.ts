@@ -55,7 +55,10 @@ export function showProfileProblems(
   }
 }
 
-/** Remembers each collector's counts, as the status drops them on disconnect. The returned function prints them. */
+/**
+ * Returns a function that prints each profile's last counts of skipped, guessed and ignored readings. They are saved
+ * here, because they vanish from the status when a collector disconnects.
+ */
 export function keepProfileCounts(profiles: Caches['profiles'], print: (line: string) => void): () => void {
   const lines = new Map<string, string>()
   const unsubscribe = profiles.subscribe(({ object: { metadata, status } }) => {

@@ -44,7 +44,7 @@ export interface VerdictView {
 export function createVerdictView(verdict: FederationVerdict): VerdictView {
   const { sentences, caption, columns, rows, nextSteps, notes } = describeVerdict(verdict)
   const { nodes, own } = verdict.seeds ?? verdict
-  // Highlight the scores that the first sentence quotes: those on the nodes' own data, if there are any.
+  // Highlight the same scores as the verdict's first sentence, which prefers the nodes' own data to the test set.
   const isOwn = own?.overAlone !== undefined
   const lead = rows.length - (isOwn ? 2 : 1)
   const lines = rows.map((row) => row.scores)

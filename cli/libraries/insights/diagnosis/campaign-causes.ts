@@ -105,7 +105,7 @@ export function findProfileCause(problem: NodeProblem, subject: Case): Finding |
     const root = findRoot(context, toNeighborKey(scope, 'DeviceProfile', name), ['NodesNotReady'])
     return root && { ...escalate(root, advice.severity), nodes }
   }
-  // The advice below names the profile's paths, which do not apply to a site, whose owner chooses the files.
+  // The advice below is to check the paths in the DeviceProfile. Sites do not use those paths.
   if (reason !== 'DatasetUnreadable' || details.isSite) return undefined
   const { dataset } = campaign.spec
   const path = formatPaths(profile, campaign, context)

@@ -1,4 +1,4 @@
-// Groups the failing nodes that a status lists by their reason, and returns one problem for each reason.
+// Turns the failing nodes in a status into problems. Nodes that fail for the same reason share one problem.
 import { countOf } from '#util/text/count.ts'
 import { type Advice, warning } from '#crds/problems/advice.ts'
 import { atSite } from '#crds/problems/nodes/reasons.ts'

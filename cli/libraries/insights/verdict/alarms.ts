@@ -21,7 +21,7 @@ export function findAlarms(confusion: Explanation['confusion'] = []): Alarms | u
   }
 }
 
-/** Uses the counts on held-out samples, or else on the test set. A campaign with `privacy` has only the latter. */
+/** Prefers counts from held-out samples. Campaigns with `spec.privacy` report none, so they use the test set. */
 export function describeAlarms(verdict: ShownVerdict): string[] {
   const { alarms: own, explanation, scoredOn, seeds, weights } = verdict
   const counts = own ?? findAlarms(explanation?.confusion)

@@ -91,7 +91,7 @@ function nameBaseline(verdict: ShownVerdict, { baseline }: Scores): string {
   return `the baseline (${describeBaseline(verdict)}, ${formatScore(verdict, baseline)})`
 }
 
-/** Reports the nodes' own data before the test set, which mixes all nodes' cases and so favors the federated model. */
+/** The result on the test set comes last, because a test set mixes all nodes' cases and favors the federated model. */
 function describeComparison(verdict: ShownVerdict): string[] {
   const { scoredOn, overall, own } = verdict
   if (scoredOn !== 'TestSet') return [describeOwnData(verdict, overall)]
@@ -107,9 +107,8 @@ function describeScores(verdict: ShownVerdict, { federated, alone }: Scores): st
 }
 
 /**
- * Says whether federating helped on the nodes' own data. It begins with a warning if the model does not beat the
- * baseline. It gives the overall scores before it names nodes that are exceptions, so that the scores do not seem to be
- * theirs.
+ * Says whether federating helped on the nodes' own data, for example "federating helped (SCORES), but it hurt edge-2".
+ * The scores come before any node's name, so that readers do not take them for that node's scores.
  */
 function describeOwnData(verdict: ShownVerdict, pooled: Scores): string {
   const effect = findEffect(pooled.overAlone, verdict) ?? 'Unknown'
@@ -132,7 +131,7 @@ function listExceptions(verdict: ShownVerdict, overall?: Effect): string {
     .join(' and ')
 }
 
-/** For a verdict without scores over all nodes together. Release 0.5.0 has only scores per node, and `privacy` none. */
+/** The fallback if overall scores are missing, as in verdicts of release 0.5.0 and of campaigns with `spec.privacy`. */
 function describeUnpooled(verdict: ShownVerdict): string {
   if (!hasOwnScores(verdict))
     return "these results do not show whether federating helped on the nodes' own data"
@@ -147,7 +146,7 @@ function describeTestSet(verdict: ShownVerdict): string {
   return `on the test set, which can include conditions that a node never saw, the federated model is ${warning}${effect} a node's own: ${describeScores(verdict, overall)}${describeMean(verdict)}`
 }
 
-/** Counts the nodes that trained alone and held out enough samples to be compared. Undefined if all nodes did. */
+/** Counts the nodes that the comparison with training alone covers, such as 3 of 5. Undefined if it covers all. */
 function countCompared(verdict: ShownVerdict): Coverage {
   const { scoredOn, nodes, omittedNodes = 0 } = verdict
   const compared = nodes.filter(

@@ -23,7 +23,7 @@ export interface VerdictText {
     readonly effect: Effect | undefined
     readonly scores: Scores
   }[]
-  /** Advice on nodes that may be better off alone, and on held-out samples that the model never trained on. */
+  /** What the user could try next, such as personalization for a node that federating hurt. */
   readonly nextSteps: readonly string[]
   /** How to read the table, and what it leaves out. */
   readonly notes: readonly string[]
@@ -180,7 +180,7 @@ function describeHeldOut({ heldOut }: ShownVerdict): string | undefined {
     return `Only ${share} are held out, so scores on them can be far off. Judge a refit by its first campaign, or by a test set.`
   if (!heldOut.isNewest) return undefined
   const newest = `the newest ${share} (without times, the last), which were held out`
-  // The text says "up to" because a Rows guarantee holds out a fixed number of samples, a smaller share on large nodes.
+  // "Up to", because with differential privacy for rows, a large node holds out less than the configured share.
   if (!heldOut.canRefit) return `The model has not learned up to ${newest}.`
   return `The model has not learned ${newest}. Next: train on them too, with \`tributary simulate --refit\` or \`tributary refit\`.`
 }

@@ -54,9 +54,9 @@ export function summarizeContext(
 }
 
 /**
- * Describes the held-out samples, which the model never trained on. Returns undefined for a campaign that
- * `spec.retraining` created, because it also trains on the newest samples. Also returns undefined if the campaign was
- * deleted, because its stored record does not say whether it was such a retraining.
+ * Describes the held-out samples, so that the verdict can say which data the model never trained on. Skips automatic
+ * retrainings (`spec.retraining`), because they do train on the newest samples. Also skips deleted campaigns, because
+ * we can no longer tell whether they were retrainings.
  */
 function summarizeSplit({ campaign }: CampaignSource): FederationVerdict['heldOut'] {
   if (campaign?.status?.phase !== 'Completed') return undefined

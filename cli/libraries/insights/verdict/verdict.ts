@@ -57,7 +57,7 @@ const Seeds = z.object({
 })
 export type Seeds = z.output<typeof Seeds>
 
-/** Counts for the rarest class: `cases` belong to it, `alarms` were predicted as it, and `found` are both. */
+/** For a rare class such as "fault": `cases` real faults, `alarms` predicted faults, `found` correct predictions. */
 const Alarms = z.object({ name: z.string(), cases: count, alarms: count, found: count })
 export type Alarms = z.output<typeof Alarms>
 
@@ -97,7 +97,7 @@ export const FederationVerdict = z.object({
   /** The nodes behind a result that the campaign itself measured, unless they are all. */
   coverage: Coverage,
   overall: Scores,
-  /** The scores on all nodes' held-out samples together. Set only if `overall` has the scores on the test set. */
+  /** The scores on the nodes' held-out samples. Set only if there is a test set, whose scores are then in `overall`. */
   own: Scores.optional(),
   /** Set if a class is rare among the campaign's held-out samples. */
   alarms: Alarms.optional(),

@@ -8,7 +8,7 @@ export type Connect = 'none' | 'sensors' | 'all'
 
 export interface Connections {
   readonly connect: Connect
-  /** Whether sensors may publish Sparkplug rebirth requests when `connect` is 'sensors'. */
+  /** The flag `--rebirth`: lets collectors ask Sparkplug devices to resend their metric definitions (births). */
   readonly rebirth?: boolean
   /** Address of the embedded broker. */
   readonly broker: string
@@ -80,7 +80,7 @@ function asGuest<T extends Endpoint>(part: T): T {
   return part.mqtt ? { ...part, mqtt: { ...part.mqtt, clientId: undefined } } : part
 }
 
-/** Makes a sensor passive: it leaves no session on the broker, and requests Sparkplug rebirths only if `mayRequest`. */
+/** Keeps a local run from disturbing a production broker: no lasting session, and no rebirth request unless allowed. */
 function asListener<T extends Endpoint>(sensor: T, mayRequest: boolean): T {
   const { mqtt } = asGuest(sensor)
   if (!mqtt) return sensor

@@ -52,7 +52,7 @@ export interface RunPlan {
   /** Absent for a Statistics task, like `modelBytes`. */
   readonly model?: Manifest<EdgeModelSpec>
   readonly modelBytes?: Uint8Array
-  /** Whether `modelBytes` come from an earlier campaign. The model then has its scales, and needs no survey. */
+  /** Whether an earlier campaign trained `modelBytes`. If so, its inputs are already scaled, so no survey runs. */
   readonly isTrained?: boolean
   /** The pool evaluates the test set. It is needed here to rate anomaly scores and to handle a mismatch. */
   readonly test?: TestSet | undefined

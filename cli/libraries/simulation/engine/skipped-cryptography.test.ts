@@ -10,7 +10,7 @@ import { startCompiler } from '../testing/compiler-cache.ts'
 import { THREAD_ENTRY } from '../testing/entry.ts'
 import { writeTestFolder } from '../testing/folder.ts'
 
-/** With this seed, both campaigns lose a member during its upload. */
+/** With this seed, a device goes offline during its upload in each of the campaigns tested below. */
 const FLEET = `devices: 8
 data: { file: samples.csv }
 secondsPerStep: { median: 2, spread: 4 }

@@ -1,11 +1,11 @@
-// Stands in for the cryptography of secure aggregation. Virtual devices are honest, so every signature would be valid
-// and the masks would cancel exactly. Devices and hub still take each step of the protocol, and updates are still
-// rounded, so the results, bytes, times and dropouts are those of real masks. Nothing here hides an update.
+// Replaces the cryptography of secure aggregation with stubs, to speed up simulations. It hides no update. Results,
+// traffic, timing and dropouts stay the same: virtual devices never cheat, real masks would cancel out exactly, and the
+// rest of the protocol still runs, including the rounding of updates.
 import type { Cryptography } from '#federation/privacy/masking/cryptography.ts'
 import { generateSecret } from '#federation/privacy/masking/keys.ts'
 
 const SIGNATURE = Buffer.alloc(64).toString('base64url')
-/** A placeholder with the length of two real secret shares. The protocol splits it and reveals only one half. */
+/** A dummy for a pair of 33-byte secret shares. It needs the real length, because the protocol cuts it in half. */
 const SHARE = Buffer.alloc(66).toString('base64url')
 
 export const SKIPPED_CRYPTOGRAPHY: Cryptography = {

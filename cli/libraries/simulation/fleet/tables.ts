@@ -96,7 +96,7 @@ export async function readSharedData(
   if (first === undefined)
     throw new TrainingFailure('DatasetUnreadable', 'no data found; expected a directory under data/')
   const configure = (path: string): DatasetConfiguration => toConfiguration(path, dataset)
-  // Messages count the samples of all paths, so they must not name only the first.
+  // Errors and warnings quote `path`. Make it say that the data comes from several paths, not only from the first.
   const name = others.length === 0 ? {} : { path: `${first} (pooled with ${others.length} more)` }
   if (hasFiles(dataset))
     return { ...(await listFolders([configure(first), ...others.map(configure)])), ...name }

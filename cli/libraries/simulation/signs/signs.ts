@@ -126,7 +126,7 @@ export class Signs {
     const { labels, inputs: byTitle } = this.#examples
     for (const { title, get } of inputs) {
       const values = byTitle.get(title) ?? []
-      // Write by index to stay aligned with `labels`, because an earlier node may have lacked this column.
+      // Do not push: if an earlier node lacked this column, `values` is shorter than `labels` and would be misaligned.
       for (const [at, row] of kept.entries()) values[labels.length + at] = get(row)
       byTitle.set(title, values)
     }

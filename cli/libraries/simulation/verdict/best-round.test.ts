@@ -7,7 +7,7 @@ import { trainRounds } from './best-round.ts'
 import type { EvaluationContext, ScoredSamples } from './scored-samples.ts'
 
 it('scores no block with a round that this block has chosen', async () => {
-  // Round 2 is the best only because of its luck on sample 0. Each sample is a block, and its label is its index.
+  // losses[round - 1][sample]. Round 2 has the lower total loss, but only because it is lucky on sample 0.
   const losses = [
     [1, 1, 1, 1],
     [-9, 2, 2, 2],

@@ -21,7 +21,7 @@ interface AlonePlan extends Pick<AloneEngine, 'patience'> {
 
 interface Trained {
   readonly parameters: Float32Array
-  /** Returns the model to score on a block of held-out samples: that of the round that was best on the other folds. */
+  /** Returns the best round's parameters, chosen without this block of held-out samples, so its score is unbiased. */
   readonly byBlock: (block: number) => Float32Array
   readonly warnings: string[]
   /** The number of rounds that the node trained. */
@@ -43,7 +43,7 @@ export async function trainRounds(
   const metric = getBestMetric(spec)
   const score = createScorer(heldOut, metric, context)
   let parameters = initial
-  /** The best round so far: at index 0 judged on all folds, and at index 1 + i judged without fold i. */
+  /** `bests[0]` is the best round so far on all held-out samples. `bests[1 + i]` is the best if fold i is left out. */
   let bests: Best[] = []
   const finish = (count: number, ...warnings: string[]): Trained => {
     const kept = bests[0]?.parameters ?? parameters

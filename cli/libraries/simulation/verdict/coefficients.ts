@@ -77,7 +77,7 @@ export async function findCoefficients(
   }
 }
 
-/** Removes the effect of class weights from the intercepts. A single intercept is the log-odds of the second class. */
+/** Undoes the shift that class weights cause in the intercepts. A binary model may have just one, for class 1. */
 function removeClassWeights(intercepts: readonly number[], weights: readonly number[] = []): number[] {
   const [first = 1, second = 1] = weights
   const factors = intercepts.length === 1 ? [second / first] : weights

@@ -124,9 +124,9 @@ export async function openTestSet(
 }
 
 /**
- * Returns the groups and time spans that make samples correlated, for the confidence intervals. It omits the spans if
- * the rows have no times and are split at random. Their order then means nothing, and spans would only widen the
- * intervals.
+ * Tells the confidence intervals which samples are correlated: those in the same group or close in time. Rows that have
+ * no timestamps and are split at random have no meaningful order. Treating their neighbors as correlated would only
+ * widen the intervals.
  */
 function findDependence(
   { rows, groups, spans, splitsGroups, isUntimed }: SampleTable,

@@ -31,8 +31,8 @@ export function choosePositive(scores: ClassScores): { index: number; scores: Cl
 }
 
 /**
- * Returns undefined if the samples are too few, or all of one class.
- * @param weight the factor by which class weights have raised the odds of the positive class
+ * Returns undefined if there are too few samples, or if all of them have the same class. `weight` is the factor by
+ * which training with class weights inflated the odds of the positive class.
  */
 export function describeTwoClasses(
   weighted: ClassScores,
