@@ -142,7 +142,7 @@ export const Training = z
 export const hasClassWeights = (training: z.output<typeof Training> | undefined): boolean =>
   (training?.classWeights ?? 'Equal') !== 'Equal'
 
-/** Without classWeights, the scores need no correction. A needless storeClassWeights is thus only a warning. */
+/** storeClassWeights without classWeights does no harm, so it is a warning and not an error. */
 export function trainingWarnings(training: z.output<typeof Training> | undefined): string[] {
   return training?.storeClassWeights && !hasClassWeights(training)
     ? ['spec.training.storeClassWeights: it has no effect without classWeights; remove it']

@@ -1,5 +1,5 @@
-// The API server rejects changes to the unit that a budget or campaign protects.
-// e2e/compatibility/groups.oracle.test.ts tests the unit across a rollback.
+// Tests that the API server rejects edits to what a budget or campaign protects, such as patients instead of rows.
+// e2e/compatibility/groups.oracle.test.ts tests the same setting across a rollback.
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import { captureRejection, createKubectl } from '../testing/cluster.ts'

@@ -6,12 +6,12 @@ import type { Account, Entry, PrivacyBudgetSpec } from './privacy-budget.ts'
 
 type Entries = Pick<Account, 'entries' | 'folded'>
 
-/** A patch must raise account.revision. Campaigns may raise it before the user applies the patch, so leave room. */
+/** The patch must raise account.revision. Add this much, as campaigns may raise it too before the user applies it. */
 const REVISION_MARGIN = 1000
 
 /**
- * Returns how many rounds are known to have run. Releases up to 0.5.0 stored no `knownSpent`. For their entries,
- * `lastRound` stands in. It undercounts only if a round was repeated.
+ * Returns how many rounds are known to have run. Entries from releases up to 0.5.0 lack `knownSpent`, so use
+ * `lastRound` for them, which is too low only if a round was repeated.
  */
 export const countKnown = ({ closed, spent, knownSpent, lastRound }: Entry): number =>
   closed === 'Unconfirmed' ? Math.min(spent, knownSpent ?? lastRound) : spent
@@ -35,7 +35,7 @@ export function describeUnconfirmed(spec: PrivacyBudgetSpec, account: Entries): 
   return `the ended campaign ${entry.campaign} is charged all ${entry.spent} reserved rounds, because the hub could not confirm how many ran; with only the ${known} known to have run, the account would be at epsilon ${corrected} instead of ${charged}${more}`
 }
 
-/** Returns a JSON patch that charges only the known rounds. The patch fails if the entry moves or changes first. */
+/** Returns a JSON patch that lowers the charge to the rounds known to have run. It fails if the entry has changed. */
 export function buildCorrection(account: Account): string | undefined {
   const [entry] = listUnconfirmed(account)
   if (!entry) return undefined

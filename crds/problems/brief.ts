@@ -9,7 +9,7 @@ export interface BriefFacts
   extends ProblemDetails, ParticipantDetails, Pick<EdgeModelStatus, 'rollout' | 'unlistedAgents'> {
   /** The type of the condition. */
   type?: string | undefined
-  /** Whether the status's list of nodes may be truncated. If so, more nodes may have the problem than are listed. */
+  /** Whether the status may list only some of the affected nodes, because its list has reached the size limit. */
   isCutOff?: boolean
   model?: string | undefined
   dataset?: string | undefined

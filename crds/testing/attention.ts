@@ -1,4 +1,4 @@
-// Computes the ATTENTION column of minimal objects from a part of their status.
+// Test helpers that return the ATTENTION text for a given status.
 import type { Condition } from '../common/kubernetes.ts'
 import type { DeviceProfileStatus } from '../device-profile/device-profile.ts'
 import { EdgeModelSpec, type EdgeModelStatus } from '../edge-model/edge-model.ts'

@@ -1,5 +1,5 @@
-// Computes the ATTENTION column, which shows an object's most urgent problem. It uses the same tables as the conditions
-// and `why`. The current time matters only for a rollout gate without data, which is reported after FIRST_COUNTS_MS. Pure.
+// Computes the ATTENTION column of `kubectl get`, which shows an object's most urgent problem. It takes its texts from
+// the same tables as the conditions and `tributary why`. Pure.
 import { countOf } from '#util/text/count.ts'
 import { findCondition } from '../../common/find-condition.ts'
 import type { DeviceProfileStatus } from '../../device-profile/device-profile.ts'
@@ -19,7 +19,7 @@ const OFFLINE_REASONS = listNodeReasons('Offline')
 /** After a rollout step begins, nodes that get requests normally report data for its gates within this time. */
 const FIRST_COUNTS_MS = 40_000
 
-/** Gives `matter` the text of the most urgent node problem in `causes`, but keeps its severity. */
+/** Replaces a problem's text with that of its cause, which is the most urgent of the node problems in `causes`. */
 function nameCause(matter: Matter, causes: readonly Matter[]): Matter {
   return { ...matter, text: findMostUrgent(causes)?.text ?? matter.text }
 }
@@ -52,8 +52,8 @@ export function summarizeCampaign(
   const matters = problems.flatMap((problem) => {
     const own = toMatters('FederatedRound', [problem], facts)
     if (!isCausedByNodes(problem)) return own
-    // The status also lists offline nodes that are not in the round. So a node problem that is not a failure, such as
-    // being offline, counts as a cause only if the condition names a node with that problem.
+    // A node that failed is always a possible cause. A node that is only offline or late may not even be in this round,
+    // so blame such a state only if the condition itself points to it.
     const blamed = participants.find(({ node }) => node === problem.details?.node)
     const causes = nodes.filter((each) => isFailure(each) || each.reason === blamed?.reason)
     return own.map((matter) => nameCause(matter, causes))
@@ -62,7 +62,7 @@ export function summarizeCampaign(
   return formatAttention([...matters, ...(phase === 'Completed' ? nodes.filter(isFailure) : nodes)])
 }
 
-/** Reports the disconnected nodes that the campaign waits for. Skips nodes whose pod is only starting. */
+/** Reports which disconnected nodes the campaign is waiting for. A node whose pod is still starting does not count. */
 function listAwaited(
   status: FederatedRoundStatus,
   issues: FederatedRoundStatus['participants'] = [],

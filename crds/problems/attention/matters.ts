@@ -22,8 +22,8 @@ export interface Matter {
 const ORDER = ['Critical', 'Warning of nodes', 'Warning', 'Info', 'Info of nodes']
 
 /**
- * These reasons outrank all others. KeysChanged causes HubUnreachable, which makes the rest of a status stale.
- * EditIgnored outranks a failure, because whoever edits a failed campaign already knows why it failed.
+ * These reasons outrank all others. With HubUnreachable, the rest of the status is stale, and KeysChanged is its cause.
+ * EditIgnored is news to a user who edits a failed campaign, while the failure itself is not.
  */
 const FIRST = ['KeysChanged', 'HubUnreachable', 'EditIgnored']
 

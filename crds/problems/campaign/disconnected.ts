@@ -1,5 +1,5 @@
-// The texts of the status and of `why` while a round waits for disconnected nodes. Such a wait has no reason of its
-// own: the condition Progressing keeps the reason RoundRunning.
+// The texts that the status and `tributary why` show while a round waits for disconnected nodes. During this wait, the
+// condition Progressing still has its usual reason, RoundRunning.
 import { andMore } from '#util/text/shorten.ts'
 import { type Advice, info } from '../advice.ts'
 import { DESCRIBE_CAMPAIGN, EDIT_CAMPAIGN } from '../commands.ts'

@@ -14,7 +14,7 @@ function describeLoss({ rollout }: BriefFacts): string {
   ).trim()
 }
 
-/** Blames an offline node only if no node serves the version, because a step can complete without offline nodes. */
+/** Says why a rollout is stuck. Offline nodes hold up a step only if none of its nodes serves the new version. */
 function describeStall({ rollout }: BriefFacts): string {
   const { candidateVersion, stepNodes = [], gates } = rollout ?? {}
   const isServed = stepNodes.some(({ state }) => state === 'Serving')
@@ -26,7 +26,7 @@ function describeStall({ rollout }: BriefFacts): string {
   return `v${candidateVersion} is stuck${cause ? `: ${cause}` : ''}`
 }
 
-/** Even if no new version is waiting, a pause can block nodes that have not yet received the stable version. */
+/** Says what a paused rollout holds back: a new version, or else the stable version, which some nodes still lack. */
 function describePause({ rollout }: BriefFacts): string {
   const version = rollout?.candidateVersion ?? rollout?.waitingVersions?.at(-1)
   return version === undefined

@@ -50,10 +50,7 @@ export function rankCause(issue: NodeIssues[number]): number {
   return WEAK_REASONS.includes(issue.reason) ? 2 : 1
 }
 
-/**
- * If any pod is stuck, drops the pods that are only starting. Stuck and starting pods both have the reason PodPending,
- * so they would otherwise be reported as one group.
- */
+/** Keeps pods that are just starting from being reported together with stuck pods. Both have the reason PodPending. */
 export function withoutStartingPods(issues: NodeIssues): NodeIssues {
   return issues.some(isStuck)
     ? issues.filter((each) => each.reason !== 'PodPending' || isStuck(each))
