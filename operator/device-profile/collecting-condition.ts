@@ -24,13 +24,13 @@ export function evaluateCollecting(
   const { nodes = [], sites = [] } = Object.groupBy(selected, ({ site }) => (site ? 'sites' : 'nodes'))
   if (nodes.length === 0 && sites.length > 0) return evaluateSites(sites)
   const ofNodes = evaluateNodes(profile, nodes, collection)
-  // Ignore sites without a collector here. The profile may select them only for their files, which need no collector.
+  // A site without a collector is no problem here, because the profile may select it only to train on its files.
   return ofNodes.status === 'True' && sites.some(({ site }) => site?.collector === 'Failing')
     ? evaluateSites(sites.filter(({ site }) => site?.collector))
     : ofNodes
 }
 
-/** A site reports only whether its collector works. For an offline site, its last report counts. */
+/** Sites report only whether their collector is running or failing. For an offline site, use its last report. */
 function evaluateSites(sites: readonly NodeView[]): ConditionState {
   const {
     Running: running = [],

@@ -47,7 +47,7 @@ export interface RolloutTarget {
   versions: readonly ModelVersion[]
   serving: readonly NodeView[]
   heldByLabel: readonly string[]
-  /** Whether the hub may not know yet that the node serves this model. If so, a missing agent state is not a fault. */
+  /** Whether the node was selected so recently that the hub may not know it yet. It then needs no agent report. */
   isUnplanned?: (node: string) => boolean
 }
 

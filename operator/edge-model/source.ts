@@ -86,7 +86,7 @@ export function buildChangedFileConditions({ hub, model }: ModelView, hasState: 
   }
   const file = hub.state.changedFile
   if (file?.sourceId !== getSourceId(source)) return []
-  // If source.digest does not match the changed file, advise a new digest. A new revision alone would be rejected.
+  // Tell the user how to import the changed file. If the spec pins the old file's digest, a new revision would fail.
   const edit =
     (source.digest ?? file.digest) === file.digest
       ? `revision to ${file.unusedRevision}`

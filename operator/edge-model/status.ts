@@ -192,9 +192,9 @@ function recoveryEvents(before: EdgeModelStatus | undefined, { history }: EdgeMo
 }
 
 /**
- * Returns the latest version's metric, unless a refit trained that version. A refit (see REFIT_ANNOTATION) holds out
- * too few samples for a score. A version's metric stays omitted once the status has omitted it, because the refit's
- * campaign may have been deleted since.
+ * Returns the latest version's metric. It stays blank if a refit trained that version, because a refit holds out too
+ * few samples for a score. It must stay blank after the refit's campaign is deleted, so the previous status is checked
+ * too.
  */
 function buildMetricStatus(
   { refits = [], model: { status } }: Observation,

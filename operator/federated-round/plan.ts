@@ -80,7 +80,7 @@ function buildParticipant(observed: Observation, node: string): Participant {
   }
 }
 
-/** Whether the node is Ready but its pod is not running yet. The hub cannot tell such a pod from an offline one. */
+/** Whether the node is Ready but its pod is not running yet. Without this hint, the hub would count it as offline. */
 function isStarting(observed: Observation, node: string): boolean {
   return !getRunningNodes(observed).has(node) && findNode(observed, node)?.ready === 'True'
 }

@@ -36,7 +36,7 @@ type NodeEntry = { node: string; reason: string; message?: string | undefined }
 
 export const CHECK_CONTAINER = 'check'
 
-/** The kubelet reports these reasons after it has found that the node cannot get the image. */
+/** The kubelet's reasons for a container whose image the node cannot get. */
 const IMAGE_FAILURES = ['ErrImageNeverPull', 'ImagePullBackOff', 'InvalidImageName']
 const IMAGE_REMEDY = "Import the edge image on the node, or correct the chart's image.edgeAgent."
 const HUB_REMEDY = "Check that the node and its pods can reach the chart's hub.address."
@@ -79,7 +79,7 @@ function checkPods({ nodes, pods }: TestState): Step {
     if (writer?.state?.running) return []
     return [`${node}: ${describePod(pod)}${lacksImage(pod) ? ` ${IMAGE_REMEDY}` : ''}`]
   })
-  // Give up only if every node with a problem lacks the image. Otherwise we could blame a pod that is merely starting.
+  // A missing image is permanent. Still wait while other pods may be starting, so that they are not reported as failed.
   const isFinal = nodes.filter((node) => lacksImage(byNode.get(node))).length === problems.length
   return problems.length > 0 ? { problems, isFinal } : 'Each node has generated its data.'
 }
@@ -122,7 +122,7 @@ function readCheck(pod: Pod | undefined): PredictionCheck | undefined {
   return data ?? { formatVersion: 1, problem: `the check failed with ${exit.reason}: ${exit.message ?? ''}` }
 }
 
-/** Skips the pods of an earlier run, and the pod that runs this code. */
+/** Maps each node to its pod of the test's DaemonSet. Terminating pods are left over from an earlier `helm test`. */
 function indexTestPods(pods: readonly Pod[]): Map<string, Pod> {
   const own = pods.filter(
     ({ metadata }) =>

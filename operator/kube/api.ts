@@ -68,7 +68,7 @@ export interface WriteGuard {
 
 export interface KubeClient {
   get<T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef): Promise<T | undefined>
-  /** Needs only the RBAC verb `get`, and does not download the object. The result may not reflect a recent write. */
+  /** Cheaply checks an object for changes, without downloading it. Needs only `get` permission, and may be stale. */
   getResourceVersion(type: ResourceType<KubeObject>, ref: ObjectRef): Promise<string | undefined>
   list<T extends KubeObject>(type: ResourceType<T>, options?: ListOptions): Promise<ListPage<T>>
   listAll<T extends KubeObject>(type: ResourceType<T>, options?: ListOptions): Promise<T[]>

@@ -56,7 +56,7 @@ export function decideBudget(observed: BudgetObservation): Outcome<PrivacyBudget
   }
 }
 
-/** Returns a False condition if the account has uncounted rounds, and another for unconfirmed ones. Both only warn. */
+/** Warns if the account may be wrong: it lacks rounds that ran, or it charges for rounds that may not have run. */
 function buildGapConditions({ budget, models }: BudgetObservation): ConditionInput[] {
   if (isTooNew(budget)) return []
   const gaps = [

@@ -69,7 +69,7 @@ async function deletePods({ client, log }: OrphanContext, { namespace, uid }: Or
   }
 }
 
-/** Tells the hub that an EdgeModel is gone. Its data is kept for a restore, unless it belongs to `helm test`. */
+/** Tells the hub that an EdgeModel is gone. The hub keeps its data for a restore, except for `helm test`'s model. */
 async function reportModel({ client, hub }: OrphanContext, { namespace, name, uid }: Orphan): Promise<void> {
   const found = await client.get(edgeModels, { namespace, name })
   if (found?.metadata.uid === uid) return

@@ -74,7 +74,7 @@ export interface PodView {
   /** Why a container is not running (ImagePullBackOff, CrashLoopBackOff, Unschedulable, …); empty if healthy. */
   reason: string
   message: string
-  /** Training pods only: when the last of their running containers started, by the node's clock. */
+  /** Training pods only: the most recent start time of a running container, by the node's clock. */
   startedAt?: number | undefined
   /** Training pods only: how a container failed before its last restart. */
   lastCrash?: { reason: string; message: string } | undefined

@@ -66,7 +66,7 @@ export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
       // The cached object does not show whether our finalizer ran, so check every deletion for orphans.
       if (change.type === 'deleted') queues.orphans.add(orphanKey('model', change.object.metadata))
       wakeNameConflicts(caches, queues, { namespace, name })
-      // Also wake ended campaigns that were edited: their SpecApplied condition depends on the model's spec.retraining.
+      // Also wake ended campaigns that warn of an ignored edit. The warning changes if the model retrains from them.
       for (const each of caches.campaigns.values())
         if (usesModel(each, { namespace, name }) && (!hasEnded(each) || findCondition(each, 'SpecApplied')))
           queues.campaigns.add(toKey(each.metadata))

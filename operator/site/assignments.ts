@@ -51,13 +51,13 @@ export function listAssignments(
   return {
     assignments: running.flatMap((campaign) => assign(sources, campaign, node) ?? []),
     running: running.map(({ uid }) => uid),
-    // Only sites with a collector need the list of models. Also send it to a site that has not reported yet, because
-    // a readmitted site would conclude from an empty list that its models are gone.
+    // Only a site with a collector needs the list of models. A site that has not reported yet may have one, and would
+    // take an empty list to mean that its models were deleted.
     models: site.status?.version === undefined || site.status.collects ? listModels(sources, node) : [],
   }
 }
 
-/** Lists all models that the site serves, because the site does not report which of them drive its actuators. */
+/** Lists every model that the site serves, because we do not know which of them its collector uses for actuators. */
 function listModels({ models }: Sources, node: NodeView): NonNullable<Orders['models']> {
   return models
     .list()
@@ -133,7 +133,7 @@ function buildTerms(
   }
 }
 
-/** @param labelLog the name of the site's data set that supplies the labels. It replaces the paths in `labelsFrom`. */
+/** Sites choose their own paths, so remove ours. `labelLog` names the site's data set that holds the labels. */
 export function withoutPaths(
   { hostPath: _path, files: _files, labels, labelsFrom, ...settings }: NodeDataset,
   labelLog?: string,

@@ -160,7 +160,7 @@ async function correctCharge(context: Context): Promise<void> {
   const [, ...args] = execFileSync('sh', ['-fc', `printf '%s\\n' ${command}`], { encoding: 'utf8' })
     .trim()
     .split('\n')
-  // A patch built from an older account must fail. For example, a restore may have raised `knownSpent` since then.
+  // A stale patch must be rejected, for example if a restore has raised `knownSpent` since the patch was built.
   for (const knownSpent of [0, undefined]) {
     const entries = budget.account!.entries.map((entry) => ({ ...entry, knownSpent }))
     const stale = `--patch=${buildCorrection({ ...budget.account!, entries })}`

@@ -60,7 +60,7 @@ export function findCandidates(
   return found.sort((a, b) => compareNames(a.node.name, b.node.name))
 }
 
-/** False if the data set needs collected readings and the site has no collector. Sites never collect camera frames. */
+/** Rules out sites that cannot have the data: sensor readings need a collector, and sites have no cameras. */
 function mayHaveData({ site }: NodeView, { collected, frames, labelsFrom }: NodeDataset): boolean {
   if (!site || !(collected ?? labelsFrom?.table?.collected)) return true
   return site.collector !== undefined && !frames

@@ -9,7 +9,7 @@ export function withDisconnectedNodes(
   { hub, now, campaign }: Observation,
 ): ConditionState {
   const report = hub.kind === 'known' ? hub.state.disconnected : undefined
-  // The report may have expired. While other nodes are still working, the hub sends no update when the wait ends.
+  // Check the expiry here, because the hub may go on reporting an expired wait while other nodes are still training.
   if (!report || report.untilUnixMs <= now) return state
   const disconnected = {
     nodes: report.nodes.slice(0, MAX_NAMED_NODES),

@@ -9,7 +9,7 @@ import type { Observation } from '../types.ts'
 
 const TYPE = 'SpecApplied'
 
-/** Whether the pod was created with other settings. Pods of releases up to 0.5.0 have no hash, and count as current. */
+/** Whether the pod predates an edit of its settings. Pods from releases up to 0.5.0 have no hash, so assume not. */
 const lacksEdit = ({ deleting, settingsHash }: PodView, wanted: string): boolean =>
   !deleting && (settingsHash ?? wanted) !== wanted
 
@@ -30,13 +30,13 @@ export function checkOutdatedPods({ campaign, pods, edgeControllers }: Observati
 export const findRepairablePods = ({ campaign, pods }: Observation): PodView[] =>
   pods.filter((pod) => pod.reason !== '' && lacksEdit(pod, hashPodSettings(campaign.spec)))
 
-/** Stores hashes of an ended campaign's final spec in its status, and adds a warning if the spec was edited since. */
+/** Warns if a campaign was edited after it ended. To detect that, it keeps hashes of the final spec in the status. */
 export function withIgnoredEdits(observed: Observation, status: FederatedRoundStatus): FederatedRoundStatus {
   const { campaign, model, now } = observed
   const { generation, spec, name } = campaign
   const current = hashFields(spec)
   const { finalSpec: stored = current, observedGeneration = generation } = campaign.status ?? {}
-  // Without a new generation, a differing spec is not a user's edit. A CRD upgrade or a restore has added defaults.
+  // A user's edit raises the generation. Other differences are defaults that a CRD upgrade or a restore has added.
   const mayBeEdited = generation > observedGeneration || findCondition(campaign, TYPE) !== undefined
   const finalSpec = mayBeEdited ? stored : current
   const fields = Object.keys({ ...finalSpec, ...current })

@@ -34,7 +34,7 @@ function describeTrainerProblem(observed: Observation): string | undefined {
   return undefined
 }
 
-/** If nodes can cause this problem, appends the entry of status.participants that is its most likely cause. */
+/** Adds the node that is most likely at fault to the problem's message, if nodes can cause this kind of problem. */
 export function withFirstIssue<P extends Problem>(
   observed: Observation,
   problem: P,

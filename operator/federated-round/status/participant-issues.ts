@@ -60,9 +60,8 @@ export const listParticipantIssues = memoize((observed: Observation): Participan
 })
 
 /**
- * Maps nodes to their data or disk failures from the previous status. Each is kept until its node trains again. The
- * hub forgets failures when the next round or attempt opens, so they would otherwise vanish from the status at the
- * start of every round.
+ * Carries each node's data or disk failure over from the previous status, until that node trains again. The hub forgets
+ * failures whenever a round or attempt starts, so they would otherwise keep vanishing from the status.
  */
 const findLastingFailures = memoize(({ campaign, hub }: Observation): ReadonlyMap<string, Cause> => {
   const previous = campaign.status?.participants?.filter(({ reason }) => LASTING_FAILURES.includes(reason))
@@ -185,9 +184,9 @@ function diagnoseDelay(facts: NodeFacts, round: RoundState): NodeProblem | undef
 }
 
 /**
- * Classifies a pod that is not connected to the hub. It counts as starting for CONNECT_MS after its container started.
- * The pod's creation time is checked too, because the node's clock may be wrong. A pod in a crash loop would always
- * count as starting, so its last crash is reported.
+ * Decides whether a pod that is not connected to the hub is still starting, or should have connected by now. The start
+ * time comes from the node's clock, which may be wrong, so a recent creation time also counts as starting. A pod in a
+ * crash loop always looks as if it were starting, so report its last crash.
  */
 function classifySilentPod(pod: PodView, now: number): NodeProblem {
   const times = pod.startedAt === undefined ? [] : [pod.startedAt, pod.createdAt]

@@ -28,7 +28,7 @@ export function checkUncounted(observed: Observation, isComplete: boolean): Prob
   return { reason: 'NodesNeverCounted', message: clauses.join('; '), details: { node: nodes[0] } }
 }
 
-/** Names the first failing node. Also advises a longer deadline, unless all of the nodes are known to be failing. */
+/** Says why these nodes' updates never counted: a failure if one is known, and advice in case they are just slow. */
 function explain(observed: Observation, nodes: readonly string[], count: number): string[] {
   const failing = listParticipantIssues(observed).filter((issue) => rankCause(issue) === 0)
   const named = failing.filter(({ node }) => nodes.includes(node))
