@@ -142,7 +142,7 @@ class DryRun(StandIn):
         return self._reply(kind, message.metadata.dst_node_id, None if is_legacy else arrays_key)
 
     def _to_portable(self, value: Any) -> Any:
-        """Rewrites a path in the dry run's temporary app copy or home directory, so that it is valid on a node."""
+        """Makes a path from the dry run valid on a node, by removing the dry run's temporary directories from it."""
         if not isinstance(value, str):
             return value
         is_inside = f"{value}/".startswith(f"{self._directory}/")

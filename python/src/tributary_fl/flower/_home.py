@@ -29,7 +29,7 @@ def enter_temporary_home(home: Path) -> None:
     for name in CACHES:
         if os.path.isdir(original / name):
             (home / name).symlink_to(original / name)
-    # Recreate the real home's directories now. `_copy_on_open` does not see opens by native code, such as torch.save.
+    # Native code such as torch.save bypasses `_copy_on_open`, so create the real home's subdirectories here in advance.
     levels = (iglob(f"{escape(str(original))}/{'*/' * depth}") for depth in range(1, MAX_DEPTH + 1))
     for directory in list(islice(chain.from_iterable(levels), MAX_DIRECTORIES)):
         (home / Path(directory).relative_to(original)).mkdir(exist_ok=True)

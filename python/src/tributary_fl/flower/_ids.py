@@ -1,4 +1,4 @@
-"""The IDs that the stand-ins for Flower's server and nodes share."""
+"""Fixed IDs for our replacements of Flower's server and nodes, which must agree on them."""
 
 RUN_ID = 1
 SERVER_NODE_ID = 1

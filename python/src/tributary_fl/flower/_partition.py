@@ -1,4 +1,4 @@
-"""Warns of an app that trains on the default partition instead of its node's data.
+"""Warns if a Flower app seems to load the same data on every node, instead of each node's own data.
 
 Reading `partition-id` proves nothing, because most apps still pass it to a loader that no longer uses it. So the
 warning also requires that the data stays unopened. Linux's inotify reports that for native code and workers too.
@@ -16,8 +16,8 @@ from itertools import islice
 from .._process import warn
 
 IN_OPEN = 0x20
-# Linux limits a user's inotify watches. If the data has more files, we rely on the app listing a watched directory,
-# which inotify also reports as an open.
+# Linux limits the number of inotify watches, so watch only this many paths. That is usually enough for a larger data
+# set too: an app lists a directory to find its files, and inotify reports that as an open.
 MAX_WATCHES = 256
 # The read buffer must hold a whole inotify event: a 16-byte header and a name of up to 256 bytes.
 EVENT_BYTES = 272
@@ -47,7 +47,7 @@ def watch_data() -> Iterator[None]:
 
 
 def check_partition() -> None:
-    """Warns if the app read its partition but opened no data. Call after training, since an app may load data late."""
+    """Warns if the app read `partition-id` but never opened the node's data. Call it after training has loaded data."""
     if observed == {"read partition"}:
         problem = "the app read its partition, which is 0 of 1 on every node, and was not seen to open this node's data"
         warn("SamePartition", f"{problem}: load the path in TRIBUTARY_DATA")
