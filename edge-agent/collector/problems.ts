@@ -2,7 +2,7 @@
 // manifest values, but never device data.
 import type { PROBLEMS } from '#federation/wire/reports/collector-problems.ts'
 
-/** The agent refuses to let the served version answer the collector. Occurs only at sites, and never reaches a hub. */
+/** The site's owner does not allow the served version to drive actuators. This problem is never sent to a hub. */
 export const NOT_ADMITTED = 'VersionNotAdmitted'
 
 export type ProblemReason = (typeof PROBLEMS)[number] | typeof NOT_ADMITTED

@@ -1,5 +1,5 @@
-// Generates the quick start's data. Each row has a pump's state and four readings, as deviations from their normal
-// values. A node sees only two of the four rarer faults, so it learns the others from the federation. Pure.
+// Generates the quick start's data. Each row has a pump's state and four readings, where 0 is normal. Each node's data
+// has only two of the four rare faults, so only a federated model can recognize all of them. Pure.
 import { createHash } from 'node:crypto'
 import { Random } from '#training/random.ts'
 
@@ -16,7 +16,7 @@ export const TYPICAL_READINGS = {
 } as const
 type State = keyof typeof TYPICAL_READINGS
 
-/** Every node sees these states, so a model knows them whichever nodes have trained it. */
+/** Every node's data has these states, so any trained version can predict them. */
 export const COMMON_STATES = ['ok', 'bearing'] as const
 const RARE_STATES = ['cavitation', 'clog', 'dry', 'leak'] as const
 const RARE_STATES_PER_NODE = 2

@@ -22,7 +22,7 @@ export async function installWhileFetching(
 ): Promise<boolean> {
   const failures: Failures = []
   const fetched = new Set<string>()
-  /** Maps each blob's digest to the number of models that lacked the blob when its download began. */
+  /** How many models needed each blob when its download began, by digest. */
   const demand = new Map<string, number>()
   const transfers = new Map<string, Promise<void>>()
   const cancel = new AbortController()
@@ -32,8 +32,8 @@ export async function installWhileFetching(
     fetched.add(blob.digest)
     transfers.delete(blob.digest)
   }
-  // Handles a blob that is still missing after its download. If fewer models lack the blob than before, the install of
-  // one model has moved the file away, so download it again for the other models. Otherwise report a failure.
+  // A blob can be missing even after its download: if two models share it, installing the first moves the file away.
+  // Fewer models need the blob in that case, and we download it again. In any other case, report a failure.
   const retryOrFail = (digest: string, models: number): void => {
     if (models < (demand.get(digest) ?? 0)) fetched.delete(digest)
     else failures.push({ digest, ...blobNotFoundFailure() })

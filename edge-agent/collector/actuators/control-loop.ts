@@ -23,7 +23,7 @@ export interface LoopOptions {
   readonly target: Target
   /** If set, assume that the previous process switched every device just before it exited. */
   readonly isRestart?: boolean
-  /** Whether the site's owner has stopped the model. If so, the actuator's timeout applies at once to all devices. */
+  /** Whether the site's owner has stopped the model. All devices then get the fail-safe command at once. */
   readonly isStopped?: ((model: string) => boolean) | undefined
 }
 

@@ -181,8 +181,8 @@ export class Intake {
     const readings = this.#reader.readAll(message, (withdrawal) =>
       (withdrawal.timeMs === Infinity ? deaths : withdrawals).push(withdrawal),
     )
-    // A Sparkplug death stops the sender's last values from being carried forward. Apply it no later than this
-    // message's first reading, even if the device's clock is slow. Otherwise stale values could enter the new rows.
+    // After a Sparkplug death, the sender's last values must not be carried forward into new rows. A device with a slow
+    // clock dates its readings before their arrival, so date the death no later than the first reading.
     const endMs = Math.min(message.arrivedMs, readings[0]?.timeMs ?? Infinity)
     for (const death of deaths) this.#rowBuilder.withdraw(death, endMs)
     if (readings.length === 0 && totals.refused === refused && this.#lastSkip !== '') {

@@ -12,7 +12,7 @@ const HEAT = { name: 'heat', alias: 2, datatype: 3, intValue: 20 }
 const BY_ALIAS = [{ alias: 2, intValue: 21 }]
 const BY_NAME = [{ name: 'heat', intValue: 2 ** 32 - 5 }]
 
-/** Simulates a collector that missed the first births. Messages are a second apart, and the sender's clock lags. */
+/** Starts a collector that joins mid-session: it gets data first, and then the births. Each `send` takes a second. */
 function joinPlant(fields: object = {}, topic = 'spBv1.0/plant/#') {
   const rows: Row['values'][] = []
   const requests: number[] = []

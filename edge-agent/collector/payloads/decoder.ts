@@ -10,7 +10,7 @@ export interface Message {
   readonly connection?: symbol | undefined
   /** Publishes on the connection that received the message. */
   readonly reply?: (topic: string, payload: Uint8Array) => void
-  /** Called with each valid value and its entry, so that `init` can see which values end up in the same column. */
+  /** Lets `tributary init` see each valid value, to detect unrelated values that would share a column. */
   readonly onValue?: (value: TakenValue) => void
 }
 
@@ -44,7 +44,7 @@ export interface Origin {
   readonly id: string
   /** Completes the warning "property X receives values from …", including a remedy. */
   readonly conflict: string
-  /** The unit of the value. It is part of the origin because SenML may use one name for values in different units. */
+  /** Such as `Cel`. SenML may send one name in several units, and each unit counts as a separate origin. */
   readonly unit?: string | undefined
 }
 

@@ -32,7 +32,7 @@ export function judgeQuality(
   return good.some((each) => each.toLowerCase() === text) ? 'good' : 'bad'
 }
 
-/** Looks in both Status and StatusCode. Good values have neither field, so users cannot tell which one to configure. */
+/** Checks both Status and StatusCode. Senders omit the field for good values, so users may configure the wrong name. */
 function findBadStatus(content: unknown, valuePath: string): unknown {
   const [, parent = ''] = UA_VALUE.exec(valuePath) ?? []
   // The status in the header of a DataSetMessage applies to all of its values.

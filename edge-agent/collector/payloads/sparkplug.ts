@@ -1,6 +1,6 @@
-// Decodes Sparkplug B. Birth messages declare the aliases and datatypes that later data messages rely on. Data whose
-// birth is missing is counted as skipped and triggers a rebirth request. A loss of messages is treated like a death
-// message: it ends the edge node's session, provided that a rebirth can be requested.
+// Decodes Sparkplug B. Birth messages declare the aliases and datatypes that later data messages rely on. If we missed
+// a birth, we skip the data that needs it and ask the sender for a new birth. A lost message may have been a birth or a
+// death, so a gap also ends the sender's session, unless we cannot ask for a new birth.
 import { LruMap } from '#util/lru-map.ts'
 import { MARKED_BAD, PayloadError } from './fields.ts'
 import type { DecoderContext, Entry, Message } from './decoder.ts'
@@ -33,10 +33,10 @@ interface Address {
 interface Session {
   readonly bdSeq: Metric['value']
   seq: number | undefined
-  /** False if the NBIRTH was missed, or may have been. */
+  /** True if we received this session's NBIRTH. */
   readonly isBorn: boolean
   connection: Message['connection']
-  /** The selected metrics that the edge node or its devices have sent. */
+  /** The names of the metrics that we have read in this session. They become stale when it ends. */
   readonly sent: Set<string>
 }
 
@@ -59,7 +59,7 @@ export class SparkplugDecoder {
   /** The names of the selected metrics, and of the templates that may contain those metrics. */
   readonly #prefixes: ReadonlySet<string>
   readonly #seesWholeNodes: boolean
-  /** Whether we can request and receive a new birth. If not, the session must survive lost messages. */
+  /** Whether we can ask an edge node to repeat its births. Only then may a lost message end its session. */
   readonly #canRecover: boolean
   readonly #sessions = new LruMap<Session>()
   readonly #births = new LruMap<Birth>()
@@ -93,7 +93,7 @@ export class SparkplugDecoder {
     return address.kind === 'DEATH' ? ended : this.#readEntries(address, payload, session, { message, ended })
   }
 
-  /** Handles a birth or a device's death. Invalidates the sender's metrics, except those that the birth declares. */
+  /** Handles a birth or a device's death. Returns entries that mark the metrics that no longer exist as stale. */
   #replaceBirth(address: Address, payload: Payload, session: Session, previous?: Session): Entry[] {
     const declared = this.#births.get(address.key)?.datatypes.keys()
     const birth = address.kind === 'BIRTH' ? this.#readBirth(payload, session) : undefined
@@ -135,7 +135,7 @@ export class SparkplugDecoder {
     return this.#toDeathEntries([node, ...(this.#hasOwnRows ? devices : [])], session?.sent)
   }
 
-  /** Whether each sender has its own rows. If they share a row, a death must invalidate only that sender's metrics. */
+  /** Whether each Sparkplug edge node and device gets its own rows, instead of filling some columns of a shared row. */
   get #hasOwnRows(): boolean {
     return this.#context.sensor.device === ID_FIELD
   }
@@ -161,12 +161,12 @@ export class SparkplugDecoder {
     session.seq = payload.seq
     session.connection = message.connection
     this.#sessions.set(address.nodeKey, session)
-    // Request a missed birth even if no aliases are used. Only a birth has the values of metrics that do not change.
+    // Even data without aliases needs the birth, because a metric that never changes is sent only there.
     if (!session.isBorn && this.#canRecover) this.#requestRebirth(address, message)
     return session
   }
 
-  /** Returns whether messages may have been lost. A reconnect always counts, because `seq` may then match by chance. */
+  /** Returns whether messages may have been lost: after a gap in `seq`, or after a reconnect, which can hide a gap. */
   #countLoss({ seq: previous, connection }: Session, { seq }: Payload, message: Message): boolean {
     if (!this.#seesWholeNodes) return false
     const isGap = previous !== undefined && seq !== undefined && seq !== (previous + 1) % 256
@@ -205,7 +205,7 @@ export class SparkplugDecoder {
   #readValues(payload: Payload, address: Address, session: Session): NamedValue[] | undefined {
     const latest = this.#births.get(address.key)
     const birth = latest?.session === session ? latest : undefined
-    // If this session's birth was missed, reuse an older birth's datatypes, which rarely change, but not its aliases.
+    // If we missed this session's birth, take the datatypes from an older birth. Unlike aliases, they rarely change.
     const datatypes = (session.isBorn ? birth : latest)?.datatypes
     // Some encoders send an empty name along with an alias.
     const resolveName = ({ name = '', alias }: Metric) => (name === '' ? birth?.names.get(alias) : name)

@@ -15,7 +15,6 @@ export interface ReconnectOptions {
   readonly address: string
   /** The Secret's mount point. Omit it to connect without credentials. */
   readonly secretFolder?: string | undefined
-  /** Time between checks of the Secret for changes. */
   readonly secretIntervalMs?: number | undefined
   readonly log: Logger
   /** Uniform in [0, 1). */
@@ -94,7 +93,7 @@ export abstract class ReconnectingClient<Options extends ReconnectOptions = Reco
     return isEdited ? undefined : cause
   }
 
-  /** Calls `onEdit` when the Secret changes. Ignores its deletion, because the client needs it to reconnect. */
+  /** Calls `onEdit` when the Secret changes. A deletion does not count, because a reconnect would then fail. */
   async #watchSecret(secret: Secret, signal: AbortSignal, onEdit: () => void): Promise<void> {
     const { secretFolder, secretIntervalMs = SECRET_INTERVAL_MS } = this.options
     if (secretFolder === undefined) return

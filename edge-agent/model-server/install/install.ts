@@ -67,7 +67,7 @@ async function ensureInstalled(
     const localOverride = await readOverride(store, model)
     const serving = catalog.trusted(model)
     const isActive = serving?.thread.alive === true && isSame(serving, model)
-    // With a guard, installVersion sets `heldSinceUnixMs` later. Clearing it here would make the reported hold flicker.
+    // At a site, installVersion decides whether the model is held. A reset here would make the status flicker.
     if (isActive || !context.guard)
       catalog.updateDetails(model, { heldSinceUnixMs: localOverride.heldSinceUnixMs ?? 0 })
     if (isActive) {

@@ -13,18 +13,17 @@ export interface VersionGuard {
   readonly changed: AbortSignal
   /** Called once, before any model is loaded. */
   watch(catalog: Catalog): void
-  /** Whether the owner forbids replacing `installed` with `next`. Without `next`, whether a rollback is forbidden. */
+  /** Whether the owner forbids a switch from `installed` to `next`. Omit `next` to ask about a rollback. */
   holds(installed: ModelVersionManifest, next?: ModelVersionManifest): boolean
   /** Whether a model stays although the hub no longer wants it. */
   keeps(installed: ModelVersionManifest): boolean
-  /** Whether the version may answer the collector's request for `path`. */
+  /** Whether the owner lets this version answer the collector. `path` is the model's name in the request's URL. */
   admits(path: string, serving: ActiveModel): boolean
 }
 
 /**
- * Like `checkManifest`, for a version on disk. Skips the signature check if the guard holds the version, because the
- * owner has accepted its digest. The check would fail after a key rotation: the hub re-signs only the versions that
- * it still wants served.
+ * Like `checkManifest`, but needs no signature for a stored version that the site's owner has accepted and holds. The
+ * hub re-signs only the versions that it wants served, so a key rotation would otherwise invalidate the held version.
  */
 export function checkStoredManifest(
   envelope: Uint8Array,
