@@ -77,7 +77,7 @@ class CollectorStream implements Listener<CollectorReport> {
   }
 
   receive(message: CollectorReport): Promise<void> {
-    // The status `unauthenticated` makes the collector call FindProfile, which confirms the deletion.
+    // On `unauthenticated`, the collector asks FindProfile whether its profile is gone, and then stops.
     if (this.#isOrphaned)
       throw new RequestError('unauthenticated', 'ProfileGone', 'the DeviceProfile no longer exists')
     if (!message.twins) this.#report(message)

@@ -120,8 +120,8 @@ class AgentSession implements Listener<AgentReport>, AgentStream {
   }
 
   /**
-   * Records that the node has received the candidates once it answers a ping, because a dead connection looks open for
-   * a while. If the node later goes silent, the record shows whether a candidate may have crashed it.
+   * Records that the candidates have reached the node, so that a later disconnect can be blamed on them. Waits for the
+   * node to answer a ping first, because sending on a dead connection also appears to succeed.
    */
   #confirmReceipt(candidates: readonly Desired[]): void {
     const message = this.#lastSent

@@ -139,7 +139,7 @@ it('stops a collector only when its profile is gone, and keeps it stopped until 
   profiles = []
   expect(await first.exited).toBe(143)
 
-  // The node restarts the container while it is offline. The broker's port stands for a hub that does not answer.
+  // Restart the collector without a reachable hub: it gets the broker's port, where no hub answers.
   const offline = await start(broker.port)
   await until(() => Promise.resolve(offline.log().includes('failed to ask the hub')))
   expect(offline.log()).toContain('this collector is idle')

@@ -1,5 +1,5 @@
-// Tells a collector whether its DeviceProfile still exists. The collector's token may be invalid, because its pod was
-// deleted or its node was offline for long. The token's signature still proves its namespace.
+// Tells a collector whether its DeviceProfile still exists. Accepts a token that has expired or whose pod is deleted,
+// because such collectors are the ones that need to ask. The token's signature still proves the namespace.
 import { RequestError } from '#federation/coordinator/errors.ts'
 import { ConcurrencyLimiter, type Limits } from '#federation/coordinator/server/concurrency-limiter.ts'
 import { unary } from '#federation/coordinator/server/grpc.ts'
@@ -20,7 +20,7 @@ const LIST_MS = 60_000
 /** Whether a profile that existed at `sinceMs` has been deleted. Rejects if the API server does not answer. */
 export type DeletionCheck = (profile: ProfileKey, sinceMs: number) => Promise<boolean>
 
-/** Detects that a connected collector's profile was deleted. Its next token review may be half an hour away. */
+/** Notices within minutes that a collector's profile is deleted. Token reviews alone could take half an hour. */
 export function createDeletionCheck({
   listProfiles,
   clock,

@@ -64,7 +64,7 @@ function listCollectionWaits(campaign: Campaign, round: Round): Waits {
   return { untilMs: nodes.map((node) => [node, getUntilMs(node)]), areNeeded }
 }
 
-/** Whether a zone misses its own quorum without the disconnected nodes, and so cannot deliver the others' updates. */
+/** Whether some zone needs the disconnected nodes for its own quorum. Below that quorum, a zone delivers no updates. */
 function areNeededByZone({ plan }: Campaign, round: Round, disconnected: readonly string[]): boolean {
   const absent = new Set(disconnected)
   return plan.tiers.some((zone) => {
@@ -77,8 +77,8 @@ function areNeededByZone({ plan }: Campaign, round: Round, disconnected: readonl
 function isDisconnected(campaign: Campaign, round: Round, node: string): boolean {
   if (getContactMs(campaign, round, node) === Infinity) return false
   if (campaign.plan.offlineSeconds !== undefined || campaign.startedMs > round.attempt.openedMs) return true
-  // A pod that is still starting is not disconnected. Without `offlineSeconds`, the plan does not mark such pods, so
-  // require that the pod has been connected before.
+  // Without `offlineSeconds`, the plan does not say which pods are still starting. To avoid listing those as
+  // disconnected, list only pods that have been connected before.
   const { lastSeenMs, expectedMs } = campaign.presence.get(node)
   return lastSeenMs > 0 && lastSeenMs >= expectedMs
 }

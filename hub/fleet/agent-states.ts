@@ -49,7 +49,7 @@ export interface AgentView {
   readonly isUnseen?: boolean
   /** When a disconnected agent was last seen. Undefined if the agent has never been seen. */
   readonly silentSinceMs?: number | undefined
-  /** The rollout's candidate, if the hub has sent it and has heard from the agent afterward. */
+  /** The candidate version, once the agent has shown that it arrived, such as by answering a ping. */
   readonly receivedVersion?: number | undefined
   /** The last version that the agent has reported as faulty to this process. */
   readonly lastFailedVersion?: number | undefined

@@ -58,7 +58,7 @@ export class Fleet {
     const removed = before.filter((node) => !current.has(node))
     for (const node of added) {
       this.#modelsByNode.set(node, new Set(this.#modelsByNode.get(node)).add(model))
-      // The node's stream also marks it as connected for the new model, but in a large fleet only after a delay.
+      // Mark the node as connected now. Its stream would do that too, but in a large fleet only after a delay.
       if (this.#connected.has(node)) model.agents.setConnected(node, true, this.#context.clock.now())
     }
     for (const node of removed) {

@@ -14,7 +14,6 @@ export interface SourceRequest {
 }
 
 export interface InspectedFile {
-  /** The ConfigMap's metadata.resourceVersion. */
   readonly resourceVersion: string | undefined
   /** Undefined if the key is missing. */
   readonly digest: string | undefined

@@ -30,7 +30,7 @@ export class Model {
   admissionError: { reason: string; message: string } | undefined
   /** Why the last attempt to import a changed source failed. */
   sourceProblem: { sourceId: string; message: string } | undefined
-  /** What this process found in the source's ConfigMap at its last check, and at its first. */
+  /** What the polling of the source's ConfigMap has found since the hub started; see changed-file.ts. */
   checkedFile:
     | { sourceId: string; current: InspectedFile | undefined; firstDigest: string | undefined }
     | undefined

@@ -91,7 +91,7 @@ function listReachable(
   const isReachable = (node: FleetNode): boolean => {
     // An agent accepts a downgrade only to the stable version, which is re-signed for that purpose.
     if (getInstalledVersion(node) > (candidate?.version ?? 0)) return false
-    // A node that serves a rejected version rolls back first, because its switch to the candidate may wait for hours.
+    // If the candidate may wait for hours, such as for a window, first take the node off its rejected version.
     const canRollBack = node.lastFailedVersion !== progress.stable
     if (mayWait && canRollBack && isRolledBack(progress, getInstalledVersion(node))) return false
     if (node.wasNotified) return true

@@ -8,7 +8,7 @@ import { SelectionOrder } from './selection-order.ts'
 import type { Count } from './gates/confidence-interval.ts'
 import { RECONNECT_GRACE_MS, type FleetNode } from './planner/step-nodes.ts'
 
-/** After an outage of the whole fleet, the last agent reconnects at most this long after the first. */
+/** Agents retry with backoff, so after an outage their reconnects are spread over at most this time. */
 const RETURN_SPREAD_MS = 2 * RECONNECT_BACKOFF.maximumMs
 
 export interface NodeContext {
@@ -117,7 +117,7 @@ export class FleetView {
     return counts?.map(({ metric, bad, total }) => ({ metric, bad, total }))
   }
 
-  /** Whether the fleet is reconnecting after an outage. Canaries that are not back yet must not be replaced then. */
+  /** Whether the fleet is just reconnecting after an outage, so that missing canaries are probably about to return. */
   #isFleetReturning(nowMs: number): boolean {
     const { plan, agents } = this.#model
     const connected = plan.servingNodes

@@ -58,7 +58,7 @@ class Fleet {
     }
   }
 
-  /** The hub decides twice, because a replacement becomes a canary in the decision after its selection. */
+  /** Lets time pass. The hub decides twice: once to select a replacement canary, and once to make it a canary. */
   async wait(seconds: number) {
     for (const [node, report] of this.#reports) this.hub.report(node, report)
     this.hub.nowMs += seconds * 1000

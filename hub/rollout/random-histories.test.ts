@@ -1,4 +1,4 @@
-// SEED=7 runs other histories, and HISTORIES=20000 runs more of them.
+// Tests rollouts with random event sequences. Set SEED=7 for different sequences, or HISTORIES=20000 for more.
 import { expect, it } from 'vitest'
 import { RandomHistory } from './testing/random-history.ts'
 

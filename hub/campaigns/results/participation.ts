@@ -15,7 +15,7 @@ export interface RoundParticipation {
   readonly round: number
   readonly asked: readonly string[]
   readonly counted: readonly string[]
-  /** Offline nodes count as missing the round even if they were not asked, so that the status keeps listing them. */
+  /** An offline node counts as having missed the round even if it was not asked, so the status still names it. */
   readonly isOffline?: (node: string) => boolean
   /** Only with FedBuff. */
   readonly bufferSize?: number | undefined

@@ -56,8 +56,8 @@ export function findMeasuredWeights(
 ): number[] | undefined {
   const { evaluation, holdoutFraction } = plan.training.local
   if (!readEvaluationSettings(evaluation)?.storesClassWeights) return undefined
-  // A refit (a rerun on 99 % of the samples) measures no weights, because its few held-out samples may all come from
-  // one incident.
+  // A refit (a rerun that trains on 99 % of the samples) holds out too few samples to measure class weights: they may
+  // all come from one incident.
   return holdoutFraction > REFIT_HOLDOUT ? (decodeDetails(summary)?.classWeights ?? []) : []
 }
 

@@ -39,7 +39,7 @@ export function buildZonePlan(
       tiers: [],
       permit: undefined,
       evaluators: undefined,
-      // Let a zone give up on offline nodes only once the whole round can close. The zone knows only its own quorum.
+      // A zone must keep waiting for its offline nodes until the hub has enough updates to close the whole round.
       offlineSeconds: round && hasEnough(round) ? plan.offlineSeconds : undefined,
     },
     start: campaign.start && toCampaignStart(campaign.start),

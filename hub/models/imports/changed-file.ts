@@ -11,7 +11,6 @@ import { findSourceEntry, findVersionWithFile, getPlannedSourceId } from './line
 export interface SourceCheckOptions {
   readonly modelSource: ModelSource
   readonly logger: Logger
-  /** Time between checks of the ConfigMaps. */
   readonly sourceCheckIntervalMs?: number | undefined
 }
 
@@ -66,7 +65,7 @@ export function getChangedFile(model: Model): ChangedFile | undefined {
   const read = findReadFile(model, sourceId)
   // Older releases did not always record the file's digest. Then compare with the digest at the first check.
   if (!read || current.digest === (read.digest ?? firstDigest)) return undefined
-  // Report nothing if the user has since pushed the same file as a newer version.
+  // Report nothing if the user has already published the edited file by pushing it as a newer version.
   const version = findVersionWithFile(model, current.digest)
   if ((version ?? 0) > (read.version ?? Infinity)) return undefined
   return {

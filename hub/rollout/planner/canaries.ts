@@ -1,17 +1,17 @@
-// Decides whether a canary (a node of a rollout step) that is offline or held keeps its place in the step. Pure.
+// Decides whether a rollout step replaces a canary that is offline or held. A step has a fixed number of places. Pure.
 //
-//   never received the version                        forgotten; another node takes the place
-//   left while it loaded the version, or soon after   keeps the place and blocks the step
-//   left at another or an unknown point               another node takes the place
-//   held                                              another node takes the place
+//   offline, never received the version                   replaced, and forgotten: it no longer counts as a canary
+//   went offline while loading the version or soon after  not replaced; blocks the step
+//   went offline at another or an unknown time            replaced
+//   held                                                  replaced
 //
-// A step replaces at most as many offline nodes as it has places. The version may be taking nodes down slowly, and a
-// replaced node that has downloaded the version still switches to it while offline.
+// A step of three nodes replaces at most three offline canaries. Without a limit, a version that crashes nodes slowly
+// would spread through the fleet, and so would one that offline canaries have downloaded and still switch to.
 import type { Candidate, Risk } from './progress.ts'
 import { getInstalledVersion, hasFailed, type FleetNode } from './step-nodes.ts'
 import type { PlannerInput } from './types.ts'
 
-/** A disconnect is "soon after" a switch if it is within the step's soak time, clamped to this range. */
+/** For this long after a switch, a disconnect is blamed on the version: the step's soak time, within these bounds. */
 const MIN_PROBATION_MS = 60_000
 const MAX_PROBATION_MS = 600_000
 
@@ -20,17 +20,17 @@ const RISKS = ['High', 'Low'] as const
 type Context = Pick<PlannerInput, 'spec' | 'isWindowAhead'>
 
 export interface Canaries {
-  /** All nodes that `assessCanaries` was given, with `wasNotified` cleared for those in `forgotten`. */
+  /** All nodes. Those in `forgotten` appear as if they had never been sent the version. */
   readonly nodes: readonly FleetNode[]
   readonly forgotten: ReadonlySet<string>
   readonly risks: NonNullable<Candidate['risks']>
   /** Offline nodes that the version may have taken down. */
   readonly lost: readonly FleetNode[]
-  /** True if most canaries are offline. `lost` then also includes the offline canaries whose risk is not High. */
+  /** Whether so many canaries are offline that the version is suspected of taking all of them down. */
   readonly isDwindling: boolean
   /** Offline nodes that left before they switched, and that the version is not suspected of taking down. */
   readonly unswitched: readonly FleetNode[]
-  /** Held or offline nodes that may have the version, and whose places in the step can go to other nodes. */
+  /** The held or offline canaries that other nodes may replace. */
   readonly replaceable: ReadonlySet<FleetNode>
 }
 
@@ -84,20 +84,20 @@ function assessRisk(
   node: FleetNode,
   before: Risk | undefined,
 ): Risk | undefined {
-  // Keep the stored risk if the node has not connected since the hub started: its report may be days out of date.
+  // The node has not connected since the hub started, so its last report may be days old. Keep the stored risk.
   if (node.isUnseen) return before
   if (node.version === candidate.version) {
     const soakMs = context.spec.steps[candidate.step]?.minReadyMs ?? 0
     const probationMs = Math.min(Math.max(MIN_PROBATION_MS, soakMs), MAX_PROBATION_MS)
     return node.lastReportMs - node.sinceMs < probationMs ? 'High' : 'Low'
   }
-  // Keep the risk from when the node left. A rollout window that has opened or closed since must not change it.
+  // An offline node keeps the risk that it had when it left, even if a rollout window has opened or closed since.
   if (!node.isConnected && before) return before
   const hasReceived = [node.receivedVersion, node.lastVersion].includes(candidate.version)
   return assessWait(context, candidate, node) ?? (before || hasReceived ? 'High' : undefined)
 }
 
-/** Returns the risk of a node that reports a problem with the version or has prepared it. Otherwise undefined. */
+/** Rates a node that has not switched yet. Undefined unless it has prepared the version or has a problem with it. */
 function assessWait(
   { spec, isWindowAhead = false }: Context,
   { version, step }: Candidate,
@@ -112,10 +112,10 @@ function assessWait(
 
 function isForgotten({ spec }: Context, version: number, node: FleetNode, risk: Risk | undefined): boolean {
   if (getInstalledVersion(node) === version || hasFailed(node, version)) return false
-  // During a pause, forget a connected node only if it has not received the version. A node that has received it may
-  // have just crashed and still look connected.
+  // A pause withdraws the version only from nodes that have not received it yet. The others stay canaries, because the
+  // version may have just crashed them although they still look connected.
   if (node.isConnected) return node.isHeld || (spec.paused && node.receivedVersion !== version)
-  // Forget an offline node only if this process sent it the version. An earlier process may have crashed before it
-  // could record that the version had arrived.
+  // The version never arrived if the node went silent before we sent it. We know that time only if the hub has not
+  // restarted since, so after a restart the node stays a canary.
   return risk === undefined && node.lastReportMs < (node.notifiedMs ?? 0)
 }

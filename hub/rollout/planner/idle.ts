@@ -51,13 +51,13 @@ export function planIdle(input: PlannerInput, progress: Progress): Plan {
   return { ...base, reason: getIdleReason(behind, stable, isServed), message: count }
 }
 
-/** Whether a rollback is unfinished. Offline and held nodes do not count once any node serves the stable version. */
+/** Whether nodes still have to roll back. Once one node has done so, offline and held nodes are not waited for. */
 function isRollingBack(
   { nodes, nowMs }: PlannerInput,
   stranded: readonly FleetNode[],
   { stable, sinceMs }: { stable: number; sinceMs: number },
 ): boolean {
-  // Wait for offline nodes only early in the rollback. Otherwise each hub restart would make it look unfinished again.
+  // Limit the wait for reconnecting nodes, or each hub restart would turn RolledBack into RollingBack again.
   const isRecent = nowMs - sinceMs < RECONNECT_GRACE_MS
   if (stranded.some((node) => !node.isHeld && (node.isConnected || (node.isExpected && isRecent))))
     return true

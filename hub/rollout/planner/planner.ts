@@ -164,9 +164,8 @@ function observeStep(input: PlannerInput, entered: Candidate, nodes: readonly Fl
     return { spec, candidate, canaries, places, held, members, connected, gates }
   }
   const evidence = gather()
-  // Give the places of offline or held canaries to other nodes if the step is still waiting, or if a canary went
-  // offline before it switched. Replace none while the step is blocked because the version may have taken canaries
-  // down.
+  // Replace offline or held canaries only if that helps: the step cannot complete yet, or a canary left before it tried
+  // the version. Never replace them if the version may have taken them down.
   const isWorthReplacing =
     canaries.replaceable.size > 0 &&
     !isBlockedByLosses(evidence) &&

@@ -48,7 +48,7 @@ const Candidate = z.object({
   isRetry: z.boolean().optional(),
   /** Nodes that have been offline since the step began. They do not block this step. */
   excused: z.array(z.string()).optional(),
-  /** The nodes that are known to have received the version, grouped by `Risk`. Absent in files from release 0.5.0. */
+  /** The nodes that have received the version, by their `Risk`. Absent in files from release 0.5.0. */
   risks: z.record(Risk, z.array(z.string())).optional(),
   /** The time that the step has spent waiting and soaking. Absent in files from release 0.5.0. */
   clock: StepClock.optional(),
@@ -65,7 +65,7 @@ export const Progress = z.object({
   gates: z.array(GateRecord).optional(),
   /** Earlier stable versions, ascending. If the current one is rejected, the fleet returns to the last of them. */
   previous: z.array(z.int()).optional(),
-  /** Formerly stable versions above `stable`, ascending. They can roll out again until another version starts. */
+  /** Formerly stable versions that may roll out again, ascending. A pin from 3 back to 2 displaces version 3. */
   displaced: z.array(z.int()).optional(),
   /** The newest version at the time of the pin. Nodes that missed the pin roll back from versions up to this one. */
   pinnedAway: z.int().optional(),
@@ -109,7 +109,7 @@ function listServed({ previous = [], stable }: Progress): number[] {
 
 export function withStable(progress: Progress, stable: number): Progress {
   if (stable === progress.stable) return progress
-  // Only older versions are rollback targets, because the user has moved the fleet away from the newer ones.
+  // After the user has pinned the fleet from version 3 back to 2, a later rollback must not return to 3.
   const previous = listServed(progress).filter((version) => version < stable)
   const displaced = listDisplaced(progress, stable)
   return { ...progress, stable, previous: previous.slice(-MAX_PREVIOUS), displaced }
@@ -121,7 +121,7 @@ export function listDisplaced(progress: Progress, stable: number): number[] | un
   return above.length > 0 ? above.slice(-MAX_PREVIOUS) : undefined
 }
 
-/** Once a rollout starts, drops all other versions from `displaced`, so that none starts if the candidate fails. */
+/** When another version starts to roll out, forgets the displaced ones, so that its failure cannot bring them back. */
 export function dropDisplaced(progress: Progress): Progress {
   const { candidate, displaced } = progress
   if (!candidate || !displaced) return progress

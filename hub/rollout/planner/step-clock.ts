@@ -1,5 +1,5 @@
-// Measures the time that counts toward a step's progress deadline. Waits that the user ordered do not count, and
-// neither does the time for which the hub was down. Pure.
+// Measures the time that counts toward a step's progress deadline. It excludes the hub's downtime, and waits that the
+// user asked for, such as a pause or a rollout window. Pure.
 import type { Candidate } from './progress.ts'
 import type { StepWait } from './step-completion.ts'
 import type { Plan, PlannerInput } from './types.ts'
@@ -14,8 +14,8 @@ type Context = Pick<PlannerInput, 'spec' | 'nowMs' | 'startedMs'>
 const CHECKPOINTS = 10
 const MIN_CHECKPOINT_MS = 60_000
 /**
- * Soak periods that do not count toward the deadline: one for the first canaries and one for their replacements.
- * Further soaking counts, because agents that keep restarting could otherwise soak forever.
+ * A step may soak twice without using up its deadline: once for its canaries and once for their replacements. The limit
+ * makes a step stall eventually if its agents keep restarting, which restarts the soak.
  */
 const FREE_SOAKS = 2
 

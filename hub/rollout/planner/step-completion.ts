@@ -104,8 +104,8 @@ function explainAbsence({ members, connected, held }: StepEvidence, lacking: rea
 }
 
 /**
- * Returns the later of two times: the last switch among the step's original nodes, even if that node is now offline,
- * and the median switch time of the connected nodes. Waiting for every replacement node could take forever.
+ * The soak starts when the step's original canaries have all switched. If some were replaced, it also waits until half
+ * of the connected canaries have switched. Waiting for every replacement could take forever.
  */
 function getSoakStartMs(evidence: StepEvidence): number {
   const { spec, candidate, canaries, members, places } = evidence

@@ -12,7 +12,7 @@ export interface FleetNode {
   readonly wasNotified: boolean
   /** When this process first sent the candidate to the node. */
   readonly notifiedMs?: number | undefined
-  /** The candidate that the hub has sent to the node, if the connection was still alive afterward. */
+  /** The candidate version, once it is known to have reached the node. */
   readonly receivedVersion?: number | undefined
   /** A local override or the hold label keeps the node on its current version. */
   readonly isHeld: boolean
@@ -77,9 +77,9 @@ export function resolveCount(portion: CountOrPercent, all: number, round: (count
 }
 
 /**
- * Selects nodes for the last entry of `steps`, in the order of `nodes`. Prefers nodes that can yield results: connected
- * and not on hold. Nodes that received the version stay selected, so that a crashing version cannot spread. Those in
- * `replaced` stay selected too, but do not count toward the step's size.
+ * Selects the nodes of the last step in `steps`, preferring connected nodes that are not held. A node that has received
+ * the version stays selected. Otherwise a version that crashes nodes would be sent to one node after another. Only the
+ * nodes in `replaced` free their places for others.
  */
 export function selectStepNodes(
   nodes: readonly FleetNode[],
@@ -97,7 +97,7 @@ export function selectStepNodes(
   return nodes.filter((node) => chosen.has(node))
 }
 
-/** Starts with the nodes in `seated`, and adds from `nodes`, in order, until each step has reached its size. */
+/** Adds nodes to those already chosen (`seated`) until every step has as many as it asks for. */
 export function fillPlaces(
   nodes: readonly FleetNode[],
   steps: readonly Step[],

@@ -71,7 +71,7 @@ export interface Plan {
   readonly progress: Progress
   /** The nodes selected for the candidate. All others should have the stable version, unless they are ahead. */
   readonly chosen: ReadonlySet<string>
-  /** Nodes that were sent the candidate but are treated as if they were not, e.g. because it never arrived. */
+  /** Nodes that no longer count as having been sent the candidate, for example because it never reached them. */
   readonly forgotten?: ReadonlySet<string>
   readonly reason: Reason
   readonly message: string

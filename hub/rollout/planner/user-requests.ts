@@ -31,7 +31,7 @@ const NOT_REPEATED = 'not repeated after the hub was restored; change its id to 
 
 export function applyRequests(input: Input, before: Progress): { progress: Progress; warnings: string[] } {
   const { abort, reject = [], retry, promote } = input.spec
-  // A record of release 0.5.0 may still list displaced versions during a rollout.
+  // Release 0.5.0 did not clear `displaced` when a rollout started, so clear it in records that it wrote.
   let progress = applyPin(input, dropDisplaced(before))
   const warnings: string[] = []
   const recordOutcome = (field: string, version: number, outcome: Outcome): void => {

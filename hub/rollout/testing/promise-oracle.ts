@@ -13,9 +13,9 @@ export class PromiseOracle {
   readonly #findings: Findings
   /** The history of stable versions, oldest first, without those that were rolled back. */
   #served = [1]
-  /** Old versions that must not start unless the user asks for them. */
+  /** Versions that a rollback has skipped. They may roll out only if the user pins or retries them. */
   readonly #barred = new Set<number>()
-  /** Versions that the user's last edit may take off the list of rejections. */
+  /** Versions that the user has just pinned or retried. Only these may stop being rejected. */
   readonly #pardoned = new Set<number>()
   #step = { uptimeMs: 0, isOrdered: false, stalledMs: 0, soakingMs: 0, measuringMs: 0 }
 
@@ -121,7 +121,7 @@ export class PromiseOracle {
     const soakingMs = add(this.#step.soakingMs, wasSoaking)
     const overdueMs = Math.max(0, soakingMs - (spec.steps[after.step - 1]?.minReadySeconds ?? 0) * 1000)
     const measuringMs = wasMeasuring ? add(this.#step.measuringMs, true) : 0
-    // A wait for a restarting or lost agent counts as a stall, even if the status gives a reason such as a window.
+    // While an agent is restarting or lost, the step may stall even if its reason is, say, WaitingForWindow.
     const isDisturbed = nodes.some((node) => node.isRestarting) || isBlocked(after)
     const isOrdered = ORDERED_REASONS.includes(after.reason) && !isDisturbed
     this.#step = { uptimeMs: uptime.totalMs, isOrdered, stalledMs, soakingMs, measuringMs }

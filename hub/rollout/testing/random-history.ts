@@ -19,7 +19,7 @@ const EVENTS = 32
 const HEALING_PASSES = 14
 const REQUESTS = 500
 const WEAR_MS = 900_000
-/** A version is a suspect if its node goes offline within this time after switching to it. */
+/** The hub may blame a version if a node goes offline within this time after switching to it. */
 const SOON_MS = 600_000
 
 export class RandomHistory implements World {
@@ -210,7 +210,7 @@ export class RandomHistory implements World {
   #restartHub(downSeconds: number): void {
     this.#hub.nowMs += downSeconds * 1000
     this.#hub.restart()
-    // Stop blaming the version for these nodes: the hub may not have stored that it reached them, and may replace them.
+    // A restart may lose the record that a version reached these nodes, so the hub is allowed to replace them.
     for (const node of this.nodes) if (node.isConnected) node.killedBy = undefined
     this.uptime.currentMs = 0
     this.calmMs = 0

@@ -24,7 +24,7 @@ const PLAN = validateModelPlan(
   }),
 )
 
-/** Simulates a hub restart, which keeps only what agents.json stores: the last report that changed an agent's state. */
+/** Simulates a hub restart. As with agents.json, only each agent's last change of state survives it. */
 class RestartableAgents extends AgentStates {
   readonly #saved = new Map<string, AgentView['record']>()
   #unseen = new Set<string>()

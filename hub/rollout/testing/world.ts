@@ -2,8 +2,8 @@
 import type { RolloutState } from '#federation/wire/generated/tributary.ts'
 
 /**
- * An `idle` version receives no requests. Three qualities take their node offline: a `fatal` version while it loads, a
- * `lethal` one right after the switch, and a `wearing` one after a quarter of an hour.
+ * How a simulated version behaves. `idle` gets no requests. The last three take their node offline: `fatal` while it
+ * loads, `lethal` right after the switch, and `wearing` after 15 minutes.
  */
 export type Quality = 'good' | 'unloadable' | 'erroring' | 'idle' | 'fatal' | 'lethal' | 'wearing'
 
@@ -57,7 +57,6 @@ export interface World {
   readonly calmMs: number
 }
 
-/** The status before and after one decision of the hub. */
 export interface Transition {
   readonly before: RolloutState
   readonly after: RolloutState
