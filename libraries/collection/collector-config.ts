@@ -21,7 +21,7 @@ interface DeviceProfile {
   readonly spec: DeviceProfileSpec
 }
 
-/** How the collector reaches an agent that requires TLS or tokens. `secret` has the certificates and the tokens. */
+/** How the collector reaches an agent that requires TLS or tokens. `secret` names the Secret with the credentials. */
 export interface AgentAccess {
   readonly secret: string
   readonly tls: boolean

@@ -249,7 +249,7 @@ const Fields = OwnFields.extend({
       /** Any other table. Pods of 0.4.0 and older reject this key. */
       table: LabelTable.optional(),
       withinSeconds: z.number().gt(0),
-      /** Set by a site: the read fails unless at least this many rows of the label log have labeled some sample. */
+      /** Set by a site: the read fails if the labels come from fewer than this many rows of the label table. */
       minRows: z.int().min(1).optional(),
       /** The label that every row gives. Default: the row's label column. */
       label: z.string().min(1).max(256).optional(),

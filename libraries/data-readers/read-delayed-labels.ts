@@ -109,8 +109,8 @@ export async function readDelayedLabels(
 }
 
 /**
- * Throws if too few log rows have labeled a sample. Call it after the samples are built. The center sees the message,
- * so it omits the actual count.
+ * Throws if the samples' labels come from too few rows of the label table. Call it after the samples are built. The
+ * message leaves the site, so it omits the actual count.
  */
 export function checkMinRows({ minRows = 0 }: LabelsFrom, { used }: DelayedLabels): void {
   if (used.size >= minRows) return

@@ -47,7 +47,7 @@ export class DelayedLabels {
   readonly #newest: number
   /** The rows that follow a sample in time, whether or not the log covers that sample. Set by `match`. */
   readonly found = new Set<number>()
-  /** The rows in `found` that have given a sample its label. */
+  /** The label rows that some sample has taken its label from. */
   readonly used = new Set<number>()
   #uncovered = 0
   #firstEnd = Infinity

@@ -14,7 +14,7 @@ export interface GroupIds {
   readonly personIds?: Float64Array | undefined
 }
 
-/** Appends the person's columns to `groupBy`. They go last, so that the original groups are a prefix of the key. */
+/** Adds the `person` columns to `groupBy`: [ward] becomes [ward, patient]. Callers rely on their coming last. */
 export function withPersonGroups<Given extends Settings>(settings: Given): Given {
   const { groupBy = [], person } = settings
   return person ? { ...settings, groupBy: [...new Set([...groupBy, ...person])] } : settings
@@ -31,7 +31,7 @@ export function identifyPeople({ settings }: RawTable): Float64Array | undefined
   return hashGroupIds(groupNumbers.listGroupCells(groupBy).map(toPerson))
 }
 
-/** Undoes `withPersonGroups` if samples are single rows, so that `person` changes neither their order nor the split. */
+/** Returns the groups by which to order samples. Single-row samples ignore `person`, which must not change a split. */
 export function getOrderingGroups(
   groups: Uint32Array | undefined,
   {
@@ -78,8 +78,8 @@ export async function countFilteredPeople(
     featureColumns: [],
     labelColumns: [],
   }
-  // `protectedUnit` keeps invalid cells from failing the read. `extraKeys` reads the ids as values too, because the
-  // reader skips a JSON object that has only group columns.
+  // Two workarounds: setting `protectedUnit` makes the reader tolerate invalid cells, and `extraKeys` gives it a value
+  // to read. Without a value, it would skip every JSON object.
   const extraKeys = person.map(
     (name) =>
       new KeyColumn(

@@ -84,7 +84,7 @@ function identifyGroups(
 ): Series['groupIds'] {
   const needsIds = settings.protectedUnit?.groupBy ?? settings.splitsGroups ?? !hasWindows
   if (!settings.groupBy || !needsIds) return undefined
-  // Omit the columns that `withPersonGroups` appended, so that the split keeps a group of several people together.
+  // Leave out the `person` columns. With groupBy [ward], the split must keep all patients of a ward together.
   const own = settings.person && new Set(settings.groupBy).size
   return hashGroupIds(groupNumbers.listGroupCells(groupBy).map((cells) => cells.slice(0, own)))
 }
@@ -95,7 +95,7 @@ async function checkKept(source: DataSource, raw: RawTable, settings: SeriesSett
   checkFiltered(countKept(raw), raw.table.skipped, minimum)
   if (!settings.person || minimum === undefined) return
   const { kept, filtered } = await countFilteredPeople(source, settings)
-  // If `where` has dropped only rows without an id, count them as one person.
+  // Dropped rows may have no person id. They must still count as one person, or the minimum would not apply.
   checkFiltered(kept, { filtered: filtered || Math.sign(raw.table.skipped?.filtered ?? 0) }, minimum)
 }
 

@@ -10,8 +10,8 @@ const MAX_SHIFT = 30
 const HALVINGS = 30
 
 /**
- * Returns a weight for each class, or 0 if it has too few samples. After division by these weights, a class's predicted
- * probabilities add up to its number of samples: exactly for two classes, and nearly for more.
+ * Returns the factor by which the model overstates each class's odds, or 0 for a class with too few samples. For
+ * example, if a class has 1 % of the samples but the model gives it 5 % on average, its factor is about 5.
  */
 export function measureClassWeights({ target, scores = [] }: Pooled, meanWeight: number): number[] {
   if (target.kind !== 'Classes') return []
@@ -20,7 +20,7 @@ export function measureClassWeights({ target, scores = [] }: Pooled, meanWeight:
     const others = countScores(ranking.negatives)
     if (Math.min(cases, others) < MIN_MEASURED_CASES * meanWeight) return target.size === 2 ? [0, 0] : 0
     const factor = Math.exp(findShift(ranking, cases))
-    // Normalize so that the mean weight of all samples is 1, as it is for the training's class weights.
+    // Use the same scale as the training's class weights, which average 1 over all samples.
     const scale = (cases + others) / (factor * cases + others)
     return target.size === 2 ? [scale, factor * scale] : factor * scale
   })

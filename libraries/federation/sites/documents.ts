@@ -101,8 +101,8 @@ const DOCUMENTS = {
     running: z.array(uid),
     probe: SiteProbe.optional(),
     /**
-     * The served models, if the site runs a collector. `facts` are ModelFacts, and are parsed later. The list is not
-     * part of a campaign's terms, so a change to it needs no new approval. Operators of 0.5.0 and older omit it.
+     * Describes the served models for the site's collector. Each `facts` is a ModelFacts, and is validated when used.
+     * The owner need not approve a change to this list. Operators of 0.5.0 and older omit it.
      */
     models: z.array(z.object({ namespace: name, name, uid, facts: z.unknown() })).optional(),
   }),
@@ -112,7 +112,6 @@ const DOCUMENTS = {
     serial,
     softwareVersion: z.string().max(64),
     serves: z.boolean(),
-    /** The site runs a collector. */
     collects: z.boolean().optional(),
     answers: z.array(SiteAnswer).max(MAX_SITE_CAMPAIGNS),
     problems: z.array(z.object({ reason: z.string().regex(/^[A-Za-z]{1,64}$/), message })).max(8),

@@ -13,7 +13,7 @@ export const ModelFacts = z.object({
   classes: z.array(name).max(65_536),
   /** The kind of output. Absent for a model that outputs a single number or a score for each class. */
   output: z.enum(['Anomaly', 'Forecast']).optional(),
-  /** The scales and means that a survey must fill in before the model may drive actuators. See `listLearned`. */
+  /** What a survey must measure before the model may drive actuators, such as `scale:heat` or `mean:heat`. */
   learned: z.array(z.string()),
   isWeightsOnly: z.boolean().optional(),
 })

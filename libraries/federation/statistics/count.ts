@@ -28,7 +28,7 @@ interface Values {
 }
 
 interface Floors {
-  /** The minimum number of rows. It is raised if several rows repeat one reading; see held-floor.ts. */
+  /** The minimum number of rows, raised if a carried-forward reading fills several rows; see held-floor.ts. */
   readonly rows: number
   readonly people: number
 }
@@ -102,7 +102,7 @@ function countColumn(column: RequestedColumn, all: Values, floors: Floors): Colu
   }
 }
 
-/** Whether the mean and deviation would reveal a value, or the mean of one person's values. */
+/** Whether publishing the mean and standard deviation would reveal one row's value, or one person's average. */
 function reveals({ values, people }: Values, floors: Floors, known?: Iterable<number>): boolean {
   if (isRevealing(values, floors.rows, known)) return true
   return people !== undefined && isRevealing(averageByPerson(values, people), floors.people)

@@ -1,5 +1,5 @@
-// Raises a minimum count of samples (a floor) until the samples include `floor` distinct readings and people. Many
-// samples can share one person, or one held value (a reading that is carried forward).
+// A privacy minimum (a floor) of 10 samples protects nobody if all 10 come from one person, or repeat one sensor
+// reading that was carried forward. This file raises the minimum to make up for such repeats.
 import { sum } from '#util/sum.ts'
 import type { MinCount, People } from './people.ts'
 
@@ -10,7 +10,7 @@ export interface HeldSamples {
   readonly people?: People | undefined
 }
 
-/** Returns the smallest n for which any n samples have `floor` distinct readings and people. May exceed `count`. */
+/** Returns how many samples are sure to include `floor` different readings and people. May exceed `count`. */
 export function raiseFloor(floor: number, { count, readingRows, people }: HeldSamples): number {
   if (floor <= 1) return floor
   const width = (readingRows?.length ?? 0) / count
@@ -24,12 +24,12 @@ export function raiseFloor(floor: number, { count, readingRows, people }: HeldSa
   return raised
 }
 
-/** Like `raiseFloor`, but raises the count only for repeated readings, because a Tally counts people itself. */
+/** Returns the minimums for a Tally: `floor` people, and enough samples to include `floor` different readings. */
 export function toMinCount(floor: number, { count, readingRows, people }: HeldSamples): MinCount {
   return { count: raiseFloor(floor, { count, readingRows }), people: people && { ids: people, count: floor } }
 }
 
-/** Returns the smallest n for which any n entries of `owners` have `floor` distinct values. Sorts `owners` in place. */
+/** Returns how many entries always include `floor` owners: 4 for [a, a, a, b] and a floor of 2. Sorts `owners`. */
 function countEnough(floor: number, owners: Uint32Array | Float64Array): number {
   owners.sort()
   const repeats = new Uint32Array(owners.length)

@@ -4,13 +4,13 @@
 export type People = Float64Array
 
 export interface MinCount {
-  /** The minimum number of samples. It is raised if several samples repeat one reading; see held-floor.ts. */
+  /** The minimum number of samples, raised if a carried-forward reading fills several samples; see held-floor.ts. */
   readonly count: number
   /** The person of each sample, and the minimum number of different people. */
   readonly people?: { readonly ids: People; readonly count: number } | undefined
 }
 
-/** Tells whether each key, such as a class, has enough samples and enough different people. */
+/** Counts samples and people per key, such as per class, to tell which keys have enough of both to be reported. */
 export class Tally {
   readonly #samples: number
   readonly #people: MinCount['people']
@@ -39,7 +39,6 @@ export class Tally {
   }
 }
 
-/** Returns the mean of each person's values. */
 export function averageByPerson(values: Float32Array | Float64Array, people: People): Float32Array {
   const byPerson = new Map<number, { total: number; count: number }>()
   for (const [sample, person] of people.entries()) {
@@ -50,8 +49,9 @@ export function averageByPerson(values: Float32Array | Float64Array, people: Peo
 }
 
 /**
- * Returns whether a histogram may count a row. Rows in cells with fewer than `floor` people are hidden. The total
- * reveals their number, so people from the fullest cell are hidden too, until the hidden rows have `floor` people.
+ * Decides which rows a histogram may count. It hides the rows of cells with fewer than `floor` people. Subtracting the
+ * visible cells from the total reveals how many rows are hidden, so those must belong to `floor` people too. If they do
+ * not, it also hides people from the fullest cell.
  * @param places each row's cell
  */
 export function findVisibleRows(

@@ -145,7 +145,7 @@ function summarizeColumns(
   })
 }
 
-/** Returns each person's mean in a column. An outlier with many rows stands out only among these means. */
+/** Averages each column per person, to detect one person whose many unusual rows dominate the column. */
 function averageColumns(
   people: People,
   columns: number,

@@ -45,11 +45,11 @@ export const DataDescription = z.object({
   inputs: z.array(z.object({ name: z.string(), ...InputContent.shape })).optional(),
   /** Class labels, in index order. */
   classes: z.array(z.string()).optional(),
-  /** By how much class weights have raised the odds of each class, if the campaign stores that. */
+  /** The factor by which the model overstates each class's odds, because it was trained with class weights. */
   classWeights: z.array(z.number().positive()).optional().catch(undefined),
-  /** The class weights used in training. A later campaign that uses similar ones can reuse `classWeights`. */
+  /** The weights that the loss used. They tell a later campaign whether `classWeights` still applies to it. */
   trainingWeights: z.array(z.number().positive()).optional().catch(undefined),
-  /** Set if one of `classWeights` is a guess. */
+  /** Set if some entry of `classWeights` is an estimate, because its class could not be measured. */
   roughWeights: z.boolean().optional(),
   /** A single-output model predicts class 1 when its output exceeds this value. */
   threshold: z.number().optional(),

@@ -9,7 +9,7 @@ const MAX_CHANGE = 1.5
 export interface WeightedTraining {
   /** The class weights that the training used. Absent or empty if all classes weighed the same. */
   readonly trained: Iterable<number> | undefined
-  /** Their measured effect; 0 or no entry for an unmeasured class. Absent if the campaign stores no weights. */
+  /** How much the model overstates each class's odds; 0 or missing if unknown. Undefined: store no weights. */
   readonly measured: readonly number[] | undefined
   /** Whether the campaign has trained the base version further, instead of replacing it. */
   readonly continues: boolean
@@ -18,9 +18,9 @@ export interface WeightedTraining {
 type StoredWeights = Pick<DataDescription, 'classWeights' | 'trainingWeights' | 'roughWeights'>
 
 /**
- * Returns the weights to store. A class that was not measured gets its training weight times a ratio: the class's
- * measured weight in `base` divided by its training weight there, or 1 if unknown. Training `base` further moves that
- * ratio toward 1, so a campaign that `continues` uses its square root.
+ * Returns the weights to store. A class that could not be measured gets an estimate from the base version. If a
+ * training weight of 8 was measured as 2 there, the estimate is 1/4 of the new training weight. If the campaign
+ * `continues` that version, it is 1/2 (the square root), because more training strengthens the weights' effect.
  */
 export function describeClassWeights(
   base: DataDescription | undefined,
@@ -45,8 +45,8 @@ export function describeClassWeights(
 }
 
 /**
- * Returns measured / training weight for each class of `base`. Undefined if its training weights differ much from
- * `nominal`, or if its `classWeights` include a guess.
+ * Returns how much of each training weight took effect in `base`: 0.25 if a weight of 8 was measured as 2. Undefined if
+ * `base` was trained with quite different weights than `nominal`, or has only estimates for some classes.
  */
 function findEffects(base: StoredWeights = {}, nominal: readonly number[]): number[] | undefined {
   const { classWeights = [], trainingWeights = [], roughWeights } = base
@@ -58,7 +58,7 @@ function findEffects(base: StoredWeights = {}, nominal: readonly number[]): numb
     : undefined
 }
 
-/** Replaces or removes the class weights that a new version has inherited. Returns `model` if neither is needed. */
+/** Stores this campaign's class weights in a new version, and removes any that it inherited from the base version. */
 export function withClassWeights(model: Uint8Array, training: WeightedTraining): Uint8Array {
   const base = descriptionIn(model)
   const weights = describeClassWeights(base, training)

@@ -291,7 +291,7 @@ export class Campaign {
     return Math.max(deadlineMs, this.startedMs + RECONNECT_GRACE_MS)
   }
 
-  /** Adopts the plan. Restarts the offline timeout of pods that are new, starting or moved to another zone. */
+  /** Adopts the plan. A pod that is new, starting or in a new zone gets the full `offlineSeconds` to connect. */
   #switchPlan(plan: CheckedCampaignPlan, nowMs: number): void {
     const pods = indexPodsByNode(plan)
     for (const node of pods.keys()) {

@@ -118,7 +118,7 @@ export function isOffline({ offlineMs }: RoundFacts, name: string, nowMs: number
   return nowMs >= (offlineMs?.get(name) ?? Infinity)
 }
 
-/** Lists the pending participants whose work an early commit cancels. Offline ones count as late instead. */
+/** Lists the nodes whose training is cancelled because the round closes early. Offline nodes count as late instead. */
 export function listCutOff(facts: RoundFacts, nowMs: number): string[] {
   const { enoughUpdates, probes, bufferSize, deadlineMs } = facts
   const cutsOff = bufferSize === undefined && (enoughUpdates !== undefined || probes !== undefined)

@@ -26,7 +26,7 @@ function listUnexplained(round: Round): string[] {
   return lost.filter((node) => !round.getFailure(node))
 }
 
-/** Caps the `offlineMs` of all ungrouped nodes at the time from which fewer than `minMembers` of them are online. */
+/** Stops the wait for all ungrouped nodes once too few of them are online to form a group. */
 function endWithLastGroup(
   offlineMs: Map<string, number>,
   ungrouped: readonly string[],

@@ -1,5 +1,5 @@
-// The rule of `completion.offlineSeconds`: when a round stops waiting for a node. The survey, updates, tasks, zones,
-// groups and the evaluation all take that time from `getOfflineMs`. Each of them applies it only once it has its quorum.
+// Implements `completion.offlineSeconds`: a round that has its quorum stops waiting for a node that has been
+// disconnected for that long. Every phase, from the survey to the evaluation, gets this time from `getOfflineMs`.
 import type { ReviewedIdentity } from '../server/identity.ts'
 import { isParticipant } from './authorization.ts'
 import type { Campaign } from './campaign.ts'
@@ -13,14 +13,14 @@ export function getOfflineMs(campaign: Campaign, round: Round, node: string): nu
   return Math.max(getContactMs(campaign, round, node), campaign.startedMs) + offlineSeconds * 1000
 }
 
-/** The time of the node's last contact, directly or through its zone, or 0. Infinity while it counts as connected. */
+/** When the hub or the node's zone last heard from the node. 0 if never, and Infinity while it counts as connected. */
 export function getContactMs(campaign: Campaign, round: Round, node: string): number {
   const { stream, contactMs, expectedMs } = campaign.presence.get(node)
   if (stream !== undefined || campaign.isStarting(node)) return Infinity
   return Math.max(contactMs, expectedMs, getZoneContactMs(campaign, round, node))
 }
 
-/** Counts a download as contact: on a slow link, it can make the pod's stream time out while the pod is alive. */
+/** A download proves that the pod is alive, even if it fills a slow link so that the pod's gRPC stream times out. */
 export function recordDownload(campaign: Campaign, identity: ReviewedIdentity, nowMs: number): void {
   if (isParticipant(identity, campaign)) campaign.presence.recordContact(identity.nodeName ?? '', nowMs)
 }
@@ -30,7 +30,7 @@ function getZoneContactMs({ presence }: Campaign, round: Round, node: string): n
   const zone = presence.getZone(node)?.name
   if (zone === undefined || controllers.isOutdated(zone)) return 0
   if (!controllers.isConnected(zone)) return controllers.getContactMs(zone)
-  // A node counts as connected once the zone's controller has its update, because only the controller must deliver it.
+  // The node's update is already at its edge controller, so it does not matter if the node disconnects now.
   const state = presence.getReportedState(node)
   if (round.isCollecting() && state?.round === round.number && state.updateAccepted) return Infinity
   return controllers.getReport(zone)?.contactsMs?.get(node) ?? Infinity

@@ -185,7 +185,7 @@ export function getGroupWaits(facts: MaskingFacts): (node: string) => number {
 function getUngroupedWaitMs(facts: MaskingFacts): number {
   if (facts.groups.length > 0) return -Infinity
   if (facts.secured > 0) return Infinity
-  // While too few nodes are ready, it is unknown when groups will form. Report the middle of the attempt instead.
+  // No time can be computed until enough nodes are ready for a group. Use half the attempt's duration as an estimate.
   const formsAtMs = getFormingTime(facts, 0)
   return formsAtMs === Infinity ? facts.deadlineMs - facts.attemptMs / 2 : formsAtMs
 }

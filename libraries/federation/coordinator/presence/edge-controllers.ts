@@ -229,7 +229,7 @@ function endGrace(state: ControllerState): void {
 /** A controller's report, truncated and restricted to the nodes of its zone. */
 export interface CheckedReport extends Omit<TierReport, 'participants' | 'transferred' | 'silences'> {
   readonly participants: ReadonlyMap<string, ParticipantState>
-  /** Maps each disconnected node to its last contact, on this process's clock. Absent from controllers up to 0.5.0. */
+  /** When each disconnected node was last heard from, on our clock. Controllers up to 0.5.0 do not report it. */
   readonly contactsMs?: ReadonlyMap<string, number>
 }
 

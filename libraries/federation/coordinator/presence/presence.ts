@@ -16,11 +16,11 @@ export interface Progress {
 export interface NodeRecord {
   /** Opaque identity of the pod's stream. Undefined while the pod is not connected to this process. */
   readonly stream: unknown
-  /** The pod's last message, or when this process noticed the end of its stream. */
+  /** When the pod last sent a message, or when we noticed that its stream had ended. */
   readonly lastSeenMs: number
-  /** The time of the pod's last sign of life, such as a transfer. It precedes `lastSeenMs` after a ping timeout. */
+  /** When the pod last proved to be alive, by a message or a transfer. A stream that times out does not advance it. */
   readonly contactMs: number
-  /** The earliest time the pod could connect: when a plan added it, marked it as started or changed its zone. */
+  /** Since when the pod should be connected: the time at which it joined the plan, began to run or changed zones. */
   readonly expectedMs: number
   readonly progress: Progress | undefined
   /** The round that the pod is training from, as last reported or assigned; 0 for none. */

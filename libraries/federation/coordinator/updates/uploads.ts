@@ -185,7 +185,7 @@ export class Uploads {
     const senders = offered ? campaign.presence.controllers : campaign.presence
     const onBytes = (count: number): void => {
       idle.touch()
-      // Count the bytes as contact: on a slow link, an upload can make a live sender's stream time out.
+      // An upload proves that the sender is alive, even if it fills a slow link so that the gRPC stream times out.
       senders.recordContact(participant, this.#context.clock.now())
       group?.receivedMs.set(participant, this.#context.clock.now())
       this.#context.metrics.bytesReceived.inc(count)

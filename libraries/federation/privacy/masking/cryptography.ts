@@ -1,5 +1,5 @@
-// The steps of the protocol that compute keys, signatures, shares and masks. Only a simulation replaces them. Its
-// replacements are in the CLI's code, which pods and the hub may not import, so they always use the real steps.
+// The cryptographic steps of secure aggregation, in one object so that a simulation can replace them. Pods and the hub
+// always use the real steps, because the replacements are in the CLI's code, which they may not import.
 import { checkGroup, hasSignedKeys } from './group.ts'
 import { createKeys, createShares, getMemberMasks, openShares } from './member.ts'
 import { recoverMasks } from './unmask.ts'

@@ -32,8 +32,8 @@ const TAG_BYTES = 16
 const getSigner = memoizeText(createSigner)
 
 /**
- * Caches the secret shared with each peer, because both encrypting and decrypting need it. Each group has a new
- * exchange secret, which replaces the cache.
+ * Caches the key agreement with each peer, because both encrypting and decrypting shares need it. The cache lasts until
+ * the pod joins its next group, for which it has a new exchange secret.
  */
 const getExchange = memoizeText((exchangeSecret) => {
   const agree = createAgreement(exchangeSecret)
