@@ -19,7 +19,7 @@ const WAITS_FOR_OFFLINE_NODES = {
       "the edge controller's release ignores completion.offlineSeconds, so the zone waits for its offline nodes: upgrade the edge image",
   },
 }
-const RELOADS_NO_KEYS = 'The command asks you to delete its pod.'
+const RELOADS_NO_KEYS = "`keys rotate` asks you to delete this program's pod."
 const NO_ROLLOUTS = 'does not support spec.rollout: upgrade it; no version is published until then'
 const NO_THREADS = 'does not support spec.serving.threads: upgrade it'
 const NO_DRIFT_SETTINGS = 'does not support periodSeconds and limit of spec.retraining.drift: upgrade it'
@@ -51,14 +51,14 @@ export const CAPABILITIES = {
     feature:
       'Images, audio, cameras, array columns; `steps`, `scale`, `ignore` and `reconstruct` in `outputs`',
     hub: flag('ModelState', 'supportsLabelSettings', MODEL_WAITS),
-    controller: 'One of 0.1.0 drops frozen image or audio layers, so its nodes fail with `GraphsUnusable`.',
+    controller: 'Release 0.1.0 drops frozen image or audio layers, so its nodes fail with `GraphsUnusable`.',
     pod: 'The node fails with `DatasetUnreadable`, or with `GraphsUnusable` if layers are frozen.',
     agent: 'It accepts no files and has no `predict` for `reconstruct`. Actuators report `ModelMismatch`.',
-    collector: 'It exits if it has a camera, an actuator with `class`, or such a model to actuate with.',
+    collector: 'It exits if it has a camera, or an actuator that uses `class` or such a model.',
   },
   tasks: {
     since: '0.3.0',
-    feature: 'Tasks; on the hub also `patience`, `BestRound` and `augmentation`',
+    feature: 'Tasks. The row for the hub also applies to `patience`, `BestRound` and `augmentation`',
     hub: flag('CampaignState', 'supportsTasks', CAMPAIGN_WAITS),
     pod: flag('ParticipantHello', 'runsTasks', failsNode('TaskNotSupported', NO_TASKS)),
   },
@@ -66,13 +66,13 @@ export const CAPABILITIES = {
     since: '0.3.0',
     feature: 'The loss `Model`, the class weights `SquareRoot`, the split `Stratified`',
     hub: CAMPAIGN_WAITS,
-    controller: 'The zone reports `PlanNotFollowed`, except for `Stratified`.',
+    controller: 'The zone reports `PlanNotFollowed` for `Model` and `SquareRoot`.',
     pod: 'The node fails with `GraphsUnusable` for `Model`, and `DatasetUnreadable` for `Stratified`.',
   },
   pooledMetrics: {
     since: '0.3.0',
     feature: 'Metrics other than the loss, the accuracy and the mean errors',
-    hub: 'If its spec names them, the campaign waits with `HubOutdated`.',
+    hub: 'A campaign whose spec names such a metric waits with `HubOutdated`.',
     controller: 'Its nodes are excluded from these metrics, and counted as `NotSupported`.',
     pod: 'The node is excluded from these metrics, and counted as `NotSupported`.',
   },
@@ -97,7 +97,7 @@ export const CAPABILITIES = {
     pod: {
       ...failsNode('ProtectionNotSupported', NO_PRIVACY),
       without:
-        'It exits on `--protection`. Without that flag, `privacy` fails it with `ProtectionNotSupported`.',
+        'It exits if it gets the flag `--protection`. Otherwise, under `privacy`, the node fails with `ProtectionNotSupported`.',
     },
   },
   planning: {
@@ -105,7 +105,7 @@ export const CAPABILITIES = {
     feature: '`selection`, `overProvision`, `minCharge`, `maxRefusals`, `bytesPerDay`',
     hub: CAMPAIGN_WAITS,
     controller: "It waits for all its nodes, and does not report each node's time, bytes or rejections.",
-    fetcher: 'It reports no charge, so its node is always asked.',
+    fetcher: 'It reports no battery charge, so its node is asked to train regardless of `minCharge`.',
   },
   imports: {
     since: '0.3.0',
@@ -121,7 +121,7 @@ export const CAPABILITIES = {
     since: '0.3.0',
     feature: '`abort`, `reject`, `retry` and `promote` in `rollout`; local rollbacks',
     hub: 'It ignores the requests, and `RolledOut` reports `HubOutdated`.',
-    agent: 'It never rolls back locally, and a `retry` lifts its quarantine only when its pod is replaced.',
+    agent: 'It never rolls back by itself. To `retry` a version that crashed it, also replace its pod.',
   },
   threads: {
     since: '0.3.0',
@@ -144,13 +144,13 @@ export const CAPABILITIES = {
   records: {
     since: '0.3.0',
     feature: 'CampaignRecords, lists of nodes, memory estimates, recovery, personalized serving',
-    hub: 'Records have only the rounds of the status. There are no lists of nodes or memory warnings.',
-    agent: 'It cannot upload a version that the hub has lost, and it serves the global model.',
+    hub: 'CampaignRecords have only the rounds that the status lists. There are no lists of nodes or memory warnings.',
+    agent: 'It cannot upload a version that the hub has lost. It serves no personalized model.',
   },
   independentRows: {
     since: '0.4.0',
     feature: 'A new campaign with a `Rows` guarantee',
-    operator: 'The campaign gets the split of 0.3.0, in which **one row can move others**, and keeps it.',
+    operator: 'The campaign keeps the split of 0.3.0, so **one row can change which others are held out**.',
     // A hub of 0.3.0 may finish its Rows campaigns, but would reject the settings of a new one.
     hub: { ...CAMPAIGN_WAITS, has: ({ known, revision }: CampaignState) => known || revision !== undefined },
     controller: {
@@ -162,16 +162,16 @@ export const CAPABILITIES = {
   groups: {
     since: '0.4.0',
     feature: '`evaluation.split: Groups`',
-    operator: 'It cannot send the plan, so no round starts.',
+    operator: 'It cannot send the plan to the hub, so no round starts.',
     pod: 'The node fails with `DatasetUnreadable`.',
   },
   namedInputs: {
     since: '0.4.0',
-    feature: 'Named `inputs`. A single entry needs only the operator and the hub',
+    feature: 'Named `inputs`. With a single entry, only the operator and the hub must be current',
     operator: 'It uses only the first entry, so the source or the data is rejected. Recreate the EdgeModel.',
     hub: flag('ModelState', 'supportsNamedInputs', MODEL_WAITS),
     pod: 'The node fails with `DatasetUnreadable` or `GraphsUnusable`.',
-    agent: 'One of 0.3.0 rejects the version. Older ones take tensors, but no columns or files.',
+    agent: 'Release 0.3.0 rejects the version. Older agents accept tensors, but no columns or files.',
   },
   padding: {
     since: '0.4.0',
@@ -179,7 +179,7 @@ export const CAPABILITIES = {
     operator: 'It ignores them, so nodes reject lists of different lengths. Recreate the EdgeModel.',
     hub: MODEL_WAITS,
     pod: 'The node fails with `DatasetUnreadable`.',
-    agent: 'One of 0.3.0 rejects a version with padded inputs. Older ones take only padded tensors.',
+    agent: 'Release 0.3.0 rejects a version with padded inputs. Older agents accept only padded tensors.',
   },
   outputKinds: {
     since: '0.4.0',
@@ -187,38 +187,38 @@ export const CAPABILITIES = {
     operator: 'It ignores the field. Recreate the EdgeModel after the upgrade.',
     hub: flag('ModelState', 'supportsOutputKinds', MODEL_WAITS),
     agent:
-      'One of 0.3.0 rejects the version. One of 0.2.0 predicts the right class, but misreads several `Values`.',
-    collector: 'Its twins have no probabilities, or wrong ones, for a single logit.',
+      'Release 0.3.0 rejects the version. Release 0.2.0 predicts the right class, but misreads an output with several `Values`.',
+    collector: 'If the output is a single logit, its twins have wrong probabilities or none.',
   },
   sampleWeights: {
     since: '0.4.0',
     feature: '`weightColumn`',
     operator: 'It **trains without weights**, and the column may become an input.',
     hub: flag('CampaignState', 'supportsSampleWeights', CAMPAIGN_WAITS),
-    controller: 'One of 0.3.0 works. Older ones drop the statistics, so their nodes count as `NotSupported`.',
+    controller: 'Release 0.3.0 works. Older ones drop the statistics, so the nodes count as `NotSupported`.',
     pod: 'The node fails with `DatasetUnreadable`.',
   },
   coarseSurvey: {
     since: '0.4.0',
-    feature: 'Coarse scales for sparse columns',
-    hub: 'If no node has a column in 10 rows, the campaign fails with `TrainingNotPossible`.',
-    pod: 'It sends the exact mean and deviation, even if these reveal a cell.',
+    feature: 'Coarse scales, which a survey learns for sparse columns',
+    hub: 'If a column has fewer than 10 values on every node, the campaign fails with `TrainingNotPossible`.',
+    pod: "It sends the column's exact mean and deviation, even if they reveal a single value.",
   },
   quantizedForms: {
     since: '0.4.0',
     feature: 'A quantized `.tflite` source, `quantization`',
-    operator: 'The hub applies the default limit, and the status does not show a withheld form.',
+    operator: 'It ignores `quantization`, so the default limit applies. The status shows no withheld form.',
     hub: 'It rejects the source.',
-    controller: 'Its nodes neither evaluate nor calibrate the form, and the version counts them.',
-    pod: 'The node neither evaluates nor calibrates the form, and the version counts it.',
-    agent: 'One of 0.3.0 serves the version and provides its form, but its metadata lacks the scales.',
+    controller: 'Its nodes neither evaluate nor calibrate the form. `quantization.note` counts such nodes.',
+    pod: "The node neither evaluates nor calibrates the form. The version's `quantization.note` counts such nodes.",
+    agent: 'Release 0.3.0 serves the version and its `.tflite` file, but omits the scales from metadata.',
   },
   preparedFiles: {
     since: '0.4.0',
     feature:
       "A data set's `columns`, `stepSeconds`, `sheet` and `time.pattern`; a sensor's `Count`, `validRange` and `whenMissing`",
     operator: 'It **ignores the new fields**.',
-    hub: "It lists a node's metrics even if its held labels come from too few readings.",
+    hub: "It lists a node's metrics even if the node's labels are carried forward from too few real readings.",
     pod: 'The node fails with `DatasetUnreadable`.',
     collector: COLLECTOR_EXITS,
   },
@@ -231,8 +231,8 @@ export const CAPABILITIES = {
   keyRotation: {
     since: '0.4.0',
     feature: '`keys rotate`, `hub.tlsSecret`',
-    operator: 'It publishes keys only when it starts, and ignores the issuer. The command waits.',
-    hub: 'It loads keys only when it starts. The command waits.',
+    operator: 'It ignores `hub.tlsSecret`. It publishes keys only when it starts, so `keys rotate` waits.',
+    hub: 'It loads keys only when it starts, so `keys rotate` waits.',
     controller: RELOADS_NO_KEYS,
     pod: RELOADS_NO_KEYS,
     agent: RELOADS_NO_KEYS,
@@ -248,15 +248,15 @@ export const CAPABILITIES = {
   retrainingSplit: {
     since: '0.5.0',
     feature: 'A retraining that trains on its newest rows',
-    operator: 'Its copies hold out all the newest rows, and keep that split.',
-    hub: 'Newer pods train on them, but cannot confirm it, so the copy reports `OriginalSplitKept`.',
+    operator: 'Retrainings that it creates hold out all the newest rows, and keep that split.',
+    hub: 'Newer pods train on the newest rows, but cannot confirm that they do. The retraining reports `OriginalSplitKept`.',
     controller: 'The same as for the hub.',
-    pod: 'A pod or site keeps the split of the original and records no trained rows, and the copy reports `OriginalSplitKept`.',
+    pod: "A pod or site keeps the original campaign's split, and does not record the rows that it trains on. The retraining reports `OriginalSplitKept`.",
   },
   conversions: {
     since: '0.5.0',
     feature: "A data set's `where`; `values`, `scale` and `offset` in its `columns`; `groupBy` with `labels`",
-    operator: 'It **ignores the new fields**, or the nodes hold out single files.',
+    operator: 'It **ignores the new fields**. With `labels`, nodes hold out single files, not groups.',
     pod: 'The node fails with `DatasetUnreadable`, and a site refuses the campaign.',
   },
   trees: {
@@ -267,30 +267,30 @@ export const CAPABILITIES = {
     pod: {
       ...flag('ParticipantHello', 'growsTrees', failsNode('TreesNotSupported', NO_TREES)),
       without:
-        'With masks, it exits with a message that names the key `maskedSums`. Otherwise the node fails with `TreesNotSupported`.',
+        'With secure aggregation, it exits with a message that names the key `maskedSums`. Otherwise the node fails with `TreesNotSupported`.',
     },
   },
   samplingRate: {
     since: '0.5.0',
     feature: '`rows.samplingRate`, `rows.groupBy`, `protects: Groups`',
     operator:
-      'It starts no round, and its CRD rejects every change to the campaign. Such a budget stops all campaigns on its data set.',
+      'It starts no round, and its CRD rejects every change to the campaign. A PrivacyBudget with `protects: Groups` stops all campaigns on its data set.',
     hub: flag('CampaignState', 'supportsSamplingRate', CAMPAIGN_WAITS),
     controller: flag('AggregatorHello', 'supportsSamplingRate', CANNOT_PROTECT),
-    pod: 'It exits with a message that names the key `samplingRate`, and **the round is spent**. A site refuses the campaign.',
+    pod: 'It exits with a message that names the key `samplingRate`, but **the round still counts as spent** for privacy. A site refuses the campaign.',
   },
   shortNames: {
     since: '0.5.0',
-    feature: 'The oldest EdgeModel keeps a shared short name',
-    operator: 'The short name gives status 404.',
+    feature: 'If several EdgeModels share a name, the oldest answers requests that omit the namespace',
+    operator: 'Such a request gets status 404.',
     hub: 'The same, and both models report `NameConflict`.',
-    agent: 'If it or its fetcher is older, the short name gives status 404.',
+    agent: 'If it or its fetcher is older, such a request gets status 404.',
   },
   driftSettings: {
     since: '0.5.0',
     feature: '`drift.periodSeconds`, `drift.limit`',
     hub: flag('ModelState', 'supportsDriftSettings', reports('Drifted', 'Unknown', NO_DRIFT_SETTINGS)),
-    agent: 'If it or its fetcher is older, it compares days.',
+    agent: 'If it or its fetcher is older, it compares periods of one day.',
   },
   plantData: {
     since: '0.5.0',
@@ -301,14 +301,14 @@ export const CAPABILITIES = {
   commands: {
     since: '0.5.0',
     feature: '`{device}` and `{value}` in payloads; no commands from an untrained version',
-    agent: 'An untrained version **still commands**.',
-    collector: 'The same, and it **sends the braces as they are**.',
+    agent: 'An untrained version **still commands the actuators**.',
+    collector: 'The same. It also **sends `{device}` and `{value}` without replacing them**.',
   },
   evaluators: {
     since: '0.5.0',
     feature: '`evaluators`',
     operator:
-      "It **ignores the field**: it publishes without their scores, and a participants' profile may train on them.",
+      "It **ignores the field**, and publishes without the evaluators' scores. An evaluator may even train, if a profile in `participants` selects it.",
     hub: flag('CampaignState', 'supportsEvaluators', CAMPAIGN_WAITS),
     pod: {
       ...failsNode('EvaluatorNotSupported', NO_EVALUATOR),
@@ -326,10 +326,10 @@ export const CAPABILITIES = {
   storedClassWeights: {
     since: '0.6.0',
     feature: '`training.storeClassWeights`',
-    operator: 'It **ignores the field**, so the version has no weights.',
+    operator: 'It **ignores the field**, so the version has no class weights.',
     hub: flag('CampaignState', 'supportsStoredClassWeights', CAMPAIGN_WAITS),
-    agent: 'Its metadata lacks `class_weights`, so twins overstate a rare class.',
-    collector: 'Its twins overstate a rare class.',
+    agent: 'Its metadata lacks `class_weights`, so twins overstate the probability of a rare class.',
+    collector: 'Its twins overstate the probability of a rare class.',
   },
   orphanedCollectors: {
     since: '0.6.0',
@@ -341,9 +341,9 @@ export const CAPABILITIES = {
     since: '0.6.0',
     feature: "A site's `--profile`, its policy's `acceptance`, and `later` with a site's own log",
     operator:
-      'The site reports `CenterOutdated`, and refuses such a `later`. It collects, serves and trains on files, but gets no campaign on a sensor. An actuator gets the fail-safe, unless a newer operator has described its model before.',
-    hub: 'One of 0.5.0 works.',
-    site: "It does not start with the flag, with `acceptance`, or with a policy for a sensor's data set. Without them, **its actuators get no command, not even the fail-safe**. It gets no campaign on a sensor, and refuses such a `later`.",
+      "The site reports `CenterOutdated`, and refuses campaigns that take labels from its log. It still collects, serves, and trains on files, but gets no campaign on a sensor's data. An actuator gets the fail-safe, unless a newer operator has already sent the site its model's columns and classes.",
+    hub: 'Release 0.5.0 works.',
+    site: "It does not start with `--profile`, with `acceptance`, or with a policy for a sensor's data set. If you remove these, it starts, but **its actuators get no command, not even the fail-safe**. It gets no campaign on a sensor's data, and refuses campaigns that take labels from its log.",
   },
 } satisfies Record<string, Row>
 
