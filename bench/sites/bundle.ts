@@ -8,7 +8,7 @@ import { BUNDLES, bundleName } from '#util/process/testing/bundles.ts'
 
 const ENTRY = 'operator/main.ts'
 
-/** Builds the bundle, which every center started afterward runs. Disposing of the result deletes the bundle. */
+/** Makes the operators and hubs that start later run from a new bundle. Disposing of the result deletes the bundle. */
 export async function bundleCenter(): Promise<Disposable> {
   // The bundle finds its native packages only inside the checkout.
   mkdirSync(stateFolder, { recursive: true })

@@ -1,7 +1,7 @@
 /*
- * Measures operator and hub with simulated sites. Each count in --sites gets a new center. The report's values are for
- * the last count, and their notes give the values for the other counts.
- * node bench/sites/main.ts [--sites 0,20,200] [--rest-seconds 60] [--out FILE] (about eight minutes)
+ * Measures operator and hub with simulated sites. With --sites 0,20,200, it starts them three times, reports the
+ * figures for 200 sites, and mentions those for 0 and 20 sites in notes.
+ * node bench/sites/main.ts [--sites 0,20,200] [--rest-seconds 60] [--out FILE]   (about eight minutes)
  */
 import { parseArgs } from 'node:util'
 import { type Row, formatWithUnit, report, row } from '#build/report/rows.ts'

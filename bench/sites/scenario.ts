@@ -17,7 +17,7 @@ import { SimulatedSite } from './simulated-site.ts'
 
 const NAMESPACE = 'default'
 const NAME = 'risk'
-/** Wait at the end of each step, so that the step's cost includes the reconciles that the operator delays by 5 s. */
+/** The operator delays some reconciles by 5 s. Each step ends with this wait, so that its cost includes them. */
 const SETTLE_MS = 10_000
 
 export type CenterFigures = Readonly<Record<'operator' | 'hub', number>>

@@ -1,5 +1,5 @@
-// A simulated site, built on the real HubLink and HubFollower. It verifies its orders and accepts every campaign at
-// once, but never trains, and only pretends to serve.
+// A simulated site, built on the real HubLink and HubFollower. It verifies the center's signed orders, and accepts
+// every campaign at once. It never trains, and only pretends to serve.
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pino } from 'pino'

@@ -1,4 +1,4 @@
-"""The data and the peers of bench/trees: XGBoost on one node, Flower's XGBoost bagging, and a user's script."""
+"""Writes the data for bench/trees, and runs what Tributary is compared with: XGBoost, Flower and a user's script."""
 
 import json
 import resource
