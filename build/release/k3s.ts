@@ -15,7 +15,7 @@ export interface K3sBundleSettings {
   readonly architecture: Architecture
   /** Path of the packed chart. */
   readonly chart: string
-  /** Modification time of the bundled files. K3s may skip a file that looks old, so the guides unpack with `tar -m`. */
+  /** Modification time of the bundled files. K3s may skip old files, so the guides reset the time with `tar -m`. */
   readonly mtime: Date
 }
 

@@ -1,4 +1,4 @@
-// The processor time that each test file is expected to take. It only orders and selects files, so it may be outdated.
+// The expected processor time of each test file. The times only help to order and select files, so old ones do no harm.
 // `make test-all` writes a newer expected-times.json into .tributary/test-results.
 import recorded from './expected-times.json' with { type: 'json' }
 import { getSuiteName } from './suites.ts'

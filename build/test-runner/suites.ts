@@ -27,7 +27,7 @@ export function getSuiteName(file: string): string {
   return /\.(loopback|cluster|e2e|oracle)\.test\.ts$/.exec(file)?.[1] ?? 'unit'
 }
 
-/** `make test` skips these files, unless `T` selects them. Every other command treats them like the rest of their suite. */
+/** `make test` skips slow files, unless you name them with `make test T=PATH`. No other command skips them. */
 export function isSlow(file: string): boolean {
   return /\.slow(\.\w+)?\.test\.ts$/.test(file)
 }
