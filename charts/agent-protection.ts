@@ -17,7 +17,7 @@ export const IS_PROTECTED = `or ${PARTS.map(condition).join(' ')}`
 const ifSet = (make: (part: Part) => unknown): string[] =>
   PARTS.map((part) => onlyIf(condition(part), make(part)))
 
-/** Selects the keys of a Secret that the agent's clients need. It is optional, so a missing key blocks no pod. */
+/** Mounts only the keys that a client of the agent needs. With `optional`, a pod starts even if a key is missing. */
 const clientKeys = ({ forCollectors }: Part): object => ({
   optional: true,
   items: forCollectors.map((key) => ({ key, path: key })),

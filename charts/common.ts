@@ -5,7 +5,7 @@ import { action, block, blockFrom, onlyIf, text } from './helm.ts'
 
 export type Component = 'operator' | 'hub' | 'agent'
 
-/** Anything that the chart runs. A workload that is not a `Component` reuses a component's Helm values. */
+/** Anything that the chart runs. Only a `Component` has pod settings in the Helm values. The others borrow them. */
 type Workload = Component | 'agent-fetcher' | 'example' | 'test'
 
 /** Names are fixed because pods find the hub through the environment variables derived from its Service name. */

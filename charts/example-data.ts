@@ -11,7 +11,7 @@ export interface WriterSettings {
   readonly metadata: object
   /** Path of the data on the node. */
   readonly file: string
-  /** Additional fields of the pod spec. They override the ones that are copied from the agents' values. */
+  /** Additional fields of the pod spec. They override the defaults, such as the agents' nodeSelector. */
   readonly pod?: object
   readonly containers?: readonly unknown[]
   readonly volumes?: readonly unknown[]

@@ -17,7 +17,7 @@ const ON_HOST = '.Values.agent.hostNetwork'
 const NODE_AFFINITY = '(.Values.operator.affinity).nodeAffinity'
 const FILE = posix.join(posix.dirname(QUICK_START.file), 'helm-test.csv')
 const SELECTOR = blockFrom('tributary.testSelector')
-/** Nodes per round. `tributary.testSelector` has the same limit, but may also match nodes added after an upgrade. */
+/** Limits the test's size. The node selector is not enough: it may match nodes that joined after `helm install`. */
 const MAX_NODES = 4
 /** Makes a test pod that cannot pull its image fail before Helm's own timeout of five minutes. */
 const POD_DEADLINE_SECONDS = 280
@@ -147,7 +147,7 @@ const pod = {
       'helm.sh/hook-weight': '1',
       'helm.sh/hook-delete-policy': 'before-hook-creation',
       'helm.sh/hook-output-log-policy': 'hook-failed',
-      // Copy the operator's annotations, which may disable a service mesh's sidecar. With one, the pod never ends.
+      // The operator's annotations may turn off a service mesh's sidecar, which would keep this pod from ending.
       ...fields('.Values.operator.podAnnotations'),
     },
   },
@@ -178,15 +178,15 @@ const pod = {
 }
 
 /**
- * All objects of the test except the test pod. They form one List with the pod's name, because `helm test --logs` fails
- * unless each hook has a pod of its name. Helm creates the items in order, so the data precedes the training pods.
+ * All other objects of the test. `helm test --logs` looks for a pod with each hook's name, so they form a single hook
+ * that is named like the test pod. Helm creates the items in order, so the DaemonSet exists before the campaign.
  */
 const others = {
   apiVersion: 'v1',
   kind: 'List',
   metadata: {
     name: NAME,
-    // `hook-succeeded` refers to this List alone. Helm 3.19 and later delete the List even if the test pod fails.
+    // Despite `hook-succeeded`, Helm 3.19 and later also delete the List if the test pod fails: that is another hook.
     annotations: {
       'helm.sh/hook': 'test',
       'helm.sh/hook-delete-policy': 'before-hook-creation,hook-succeeded',
@@ -195,7 +195,7 @@ const others = {
   items: [...access, onlyIf(`and ${HAS_AGENTS} (not ${ON_HOST})`, localAgent), daemonSet, ...kinds],
 }
 
-/** Renders the hooks only if Helm sees a cluster. `helm template | kubectl apply` would create them right away. */
+/** Omits the hooks if Helm sees no cluster. Otherwise `helm template | kubectl apply` would start the test. */
 export function helmTestTemplate(): string {
   const hooks = [others, pod].map(renderTemplate).join('---\n')
   return `{{- if include "tributary.seesCluster" . }}\n${hooks}{{- end }}\n`

@@ -1,4 +1,4 @@
-// Reads examples/quickstart, so that the chart writes the data to the example's path, and `helm test` can reuse it.
+// Reads examples/quickstart. The chart needs the example's data path, and `helm test` reuses its model and manifests.
 import { readFileSync } from 'node:fs'
 import { parse } from 'yaml'
 

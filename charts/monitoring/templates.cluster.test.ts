@@ -1,4 +1,4 @@
-// Tests what Helm renders for the monitoring values. ../install.slow.cluster.test.ts applies it to an API server.
+// Tests the chart's monitoring templates. ../install.slow.cluster.test.ts applies their output to an API server.
 import { describe, expect, it } from 'vitest'
 import { captureRejection } from '#crds/testing/cluster.ts'
 import { parseOperatorEnvironment } from '#operator/settings.ts'
