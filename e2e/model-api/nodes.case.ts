@@ -1,4 +1,4 @@
-// The nodes subresources through a real API server and operator. Shares the installation of model-api.slow.cluster.test.ts.
+// Tests the `nodes` subresources with the real API server and operator that model-api.slow.cluster.test.ts starts.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { DeviceProfileStatus } from '#crds/device-profile/device-profile.ts'
 import { minimalModel, minimalProfile, minimalRound, profileWithSensor } from '#crds/testing/manifests.ts'

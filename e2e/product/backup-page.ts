@@ -24,7 +24,7 @@ export const SECTIONS = [
 /** The page's name for the archive. */
 export const ARCHIVE = 'backup.tar.gz'
 
-/** Adds --yes to a restore, as there is no terminal. `HELM_FLAGS` has flags that only the page's prose mentions. */
+/** Lets the page's commands run unattended. `HELM_FLAGS` adds Helm flags that the page mentions only in prose. */
 const PRELUDE = `PATH=$TOOLS:$PATH
 tributary() {
   if [ "$1" = restore ]; then set -- "$@" --yes; fi

@@ -1,5 +1,5 @@
 // The product's main path on a real cluster: from `helm install` through a campaign to a served prediction.
-// It has a cluster of its own, because the scenarios that `make test-all` runs beside it stop the hub and cut off nodes.
+// This test has its own cluster, because other tests run at the same time, and they stop the hub and cut off nodes.
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { silentProgress } from '#build/common/progress.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'

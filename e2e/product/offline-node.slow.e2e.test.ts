@@ -59,8 +59,8 @@ it.for([
 })
 
 it('frees a waiting campaign when the field is set, as why advises', async ({ annotate }) => {
-  // The test needs a round that waits for the lost node. If the cut happens during an evaluation, the short deadline
-  // ends the evaluation while the node still counts as Ready, so that the next round selects the node.
+  // The test needs a round that waits for the lost node, but the cut may happen during an evaluation. Keep evaluations
+  // short, so that the next round selects the node before Kubernetes marks it NotReady.
   const spec = { completion: { minUpdates: 3 }, evaluation: { deadlineSeconds: 3 } }
   const ref = await startCampaign('patched', '', spec)
   const cutMs = await cutNode(ref)

@@ -189,7 +189,8 @@ it('gives the fail-safe when the classes change, until the owner accepts the cha
 })
 
 it('goes on after a revocation, and after a restart without a link', async () => {
-  // Remove `acceptance`, so that it cannot be what keeps the model. Keep `messages`: a change would restart the agent.
+  // Drop `acceptance` from the policy, because an accepted model would stay in any case. Leave `messages` as it was,
+  // because changing it would restart the agent.
   await site.setPolicy({ messages: 'Full' })
   const start = plant.commands.length
   await center.kubectl(['delete', 'site', 'north'])

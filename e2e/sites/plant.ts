@@ -1,4 +1,4 @@
-// A plant's broker with its pumps, its DeviceProfile, and the center's objects for a model that predicts their wear.
+// Fixtures for a plant with pumps: its MQTT broker, its DeviceProfile, and the center's manifests for a wear model.
 import { connectAsync } from 'mqtt'
 import type { Manifest } from '#e2e/product/example.ts'
 import { Mosquitto } from '../broker/mosquitto.ts'

@@ -1,4 +1,4 @@
-// The quick start on four nodes, variants on one, and `helm test` with protected agents and with each kind of failure.
+// Tests the quick start on four nodes, other ways to install on one node, and `helm test` with TLS and with failures.
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -19,7 +19,7 @@ const { PASSED } = readme
 const [LABEL = '', INSTALL = ''] = readme.QUICK_START.start.split('\n')
 const IN_SYSTEM = `--namespace=${NAMESPACE}`
 const UPGRADE = `helm upgrade tributary charts/tributary ${IN_SYSTEM} --reuse-values --wait`
-/** Makes an uninstall delete the CRDs too. That deletes all their objects, so the uninstall waits for finalizers. */
+/** Makes an uninstall delete the CRDs and all their objects. The test thus notices a finalizer that blocks it. */
 const FORGETFUL = '--set crds.keep=false'
 
 let cluster: Cluster

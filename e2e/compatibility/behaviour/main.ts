@@ -1,5 +1,5 @@
-// Records the releases' outcomes for the corpus: `node e2e/compatibility/behaviour/main.ts [commit...] [kind...]`.
-// The default is all releases and all kinds. With `--new`, the outcomes that are already recorded stay as they are.
+// Runs the corpus's test cases with old releases, and records the outcomes. `--new` runs only the unrecorded cases.
+//   node e2e/compatibility/behaviour/main.ts [commit...] [kind...]   (default: all releases and all kinds of case)
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { parseArgs } from 'node:util'

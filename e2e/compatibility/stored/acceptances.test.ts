@@ -1,4 +1,4 @@
-// A sample of version 1 of a site's acceptances. Never edit it: owners' state directories have such files.
+// Tests that a site can still read version 1 of its record of accepted models. Never edit the sample in testdata/.
 import { mkdtempDisposable, readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

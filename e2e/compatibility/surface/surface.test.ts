@@ -43,7 +43,7 @@ describe.each(RELEASES)('the public API of release %s', (release) => {
   })
 
   it('still accepts all released chart values, with the same defaults', () => {
-    // 0.5.0 renamed the default images. The templates accept both names, and charts/upgrade.cluster.test.ts tests that.
+    // 0.5.0 renamed the default images on purpose. charts/upgrade.cluster.test.ts tests that the old names still work.
     const withOldNames = JSON.stringify(present.values).replaceAll('"tributary.invalid/', '"tributary/')
     const values = isBefore(release, WITH_TREES)
       ? (JSON.parse(withOldNames) as Surface['values'])

@@ -22,7 +22,7 @@ async function readSample(name: FormatName, sources: string): Promise<unknown> {
 }
 
 describeRelease('a site that collects with readers of release', WITH_TREES, (released) => {
-  // This also compares the digests of the campaigns' terms (in the orders) and the new problems (in the report).
+  // 0.5.0 may miss only the listed fields. It must compute the same campaign digests, and read the new problem reasons.
   it.each<[FormatName, string[]]>([
     ["the operator's orders with models", ['orders.models']],
     ["a site's report with a collector", ['report.collects']],

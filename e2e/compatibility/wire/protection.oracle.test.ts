@@ -1,4 +1,4 @@
-// Tests how older releases treat a campaign with privacy protection. `make test` covers the newest release.
+// Runs campaigns that have privacy protection with older releases. wire.loopback.test.ts covers the newest release.
 import { BEFORE_PRIVACY, isBefore, LAST_RELEASE, RELEASES } from '../release.ts'
 import { describeMissingProtection, describeProtection } from './protection.ts'
 

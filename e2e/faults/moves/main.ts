@@ -1,7 +1,7 @@
 /*
- * `make faults T=e2e/faults/moves`: moves the hub as docs/guides/backup.md describes, under inference load. The first
- * move changes only the storage class, and the second interrupts a campaign. The third follows the loss of the hub's
- * node, and uses the last of twenty backups of a running campaign. Then each of the twenty is restored.
+ * `make faults T=e2e/faults/moves`: follows docs/guides/backup.md while agents answer inference requests. It moves the
+ * hub three times: to another storage class, to another node during a campaign, and off a lost node. It also takes
+ * twenty backups of a running campaign, and checks that each can be restored.
  */
 import assert from 'node:assert/strict'
 import { mkdtempDisposable } from 'node:fs/promises'

@@ -20,7 +20,7 @@ export async function predict(site: PlantSite, states: readonly PumpState[]): Pr
   return [...classes, ...(await predict(site, states.slice(BATCH_SIZE)))]
 }
 
-/** For each reading, whether it caused exactly one command, with the predicted class. Undefined if it caused none. */
+/** For each reading: true if its only command is the predicted class, undefined if it has no command, else false. */
 export async function listMatches(
   site: PlantSite,
   readings: readonly PumpReading[],

@@ -27,7 +27,7 @@ import {
 } from './sites.ts'
 
 const MODEL = { namespace: 'default', name: 'wear' }
-/** The shortest allowed period for measuring drift, and the number of predictions that a period needs. */
+/** Agents measure drift in periods. Each period needs at least this duration and this many predictions. */
 const PERIOD = { seconds: 60, predictions: 1000 }
 const SOAK_SECONDS = 10
 const TIMEOUT_MS = 300_000
@@ -60,7 +60,7 @@ function listManifests(nodesPercent: number): object[] {
   ]
 }
 
-/** Returns the readings since `sinceMs`, once `count` of them have a command and the commands span `seconds`. */
+/** Waits for at least `count` commands and `seconds` seconds, both from `sinceMs`. Returns that period's readings. */
 function awaitCommands(
   { readings }: PlantSite,
   sinceMs: number,
@@ -140,7 +140,7 @@ async function driftOffline(cluster: Cluster, site: ChartSite): Promise<Row[]> {
   const returnMs = Date.now()
   const copy = await eventually('a retraining', async () => (await readRetraining())?.last)
   const waitSeconds = (Date.now() - returnMs) / 1000
-  // Now require drift on all nodes. Otherwise the same drift could start a second retraining before v3 is rolled out.
+  // From now on, retrain only if all sites drift. Otherwise this site could start a second retraining before it has v3.
   await applyAll(cluster, MODEL.namespace, listManifests(100))
   await waitForCompletion(cluster, { ...MODEL, name: copy.federatedRound ?? '' }, TIMEOUT_MS)
   await waitForRollout(cluster, MODEL, TIMEOUT_MS, 'v3')

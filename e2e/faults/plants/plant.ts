@@ -59,7 +59,7 @@ function writeProfile(address: string): string {
     topic: `${HALL}/{device}/${topic}`,
     secretRef: { name: SECRET },
   })
-  // Without `switchOn`, each command includes the time of its reading. The test uses that time to match the two.
+  // Omit `switchOn`, so that each command includes its reading's time. The test finds a command's reading by that time.
   const actuators = [{ name: 'valves', mqtt: mqtt('command'), model: 'wear', dataset: 'live' }]
   const sensors = [{ ...pumpSensor(address), mqtt: mqtt('state') }]
   return JSON.stringify(ownerProfile(address, { sensors, actuators }))

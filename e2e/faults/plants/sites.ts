@@ -1,4 +1,4 @@
-// Starts a plant with its site, as a process or as the pod of the site's chart.
+// Starts a simulated plant and its site. The site runs either as a local process or as a pod that Helm installs.
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { parse } from 'yaml'

@@ -12,7 +12,7 @@ const UID = /[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}/g
 const NAME_HASH = /digits-([0-9a-f]{12}|[0-9a-f]{8})/g
 /** The name of a model's record of trained samples is a hash of its UID. */
 const HISTORY = /(?<=\.history\/|"value":")[0-9a-f]{64}/g
-/** Hashes of `spec.hierarchy`. They vary because its selector may name a node, and node names include `lane`. */
+/** Hashes of `spec.hierarchy`. They differ between runs, because that field may contain a generated node name. */
 const HIERARCHY_HASH = /(?<="hierarchy":")[0-9a-f]{8}|(?<=\/settings-hash":")[0-9a-f]{8}/g
 
 export function applyMask(text: string, { namespace, lane }: Mask): string {

@@ -1,4 +1,5 @@
-// A Python trainer in real containers, with kills and a trainer that tries to leak. The assertions are in ../scenarios.slow.e2e.test.ts.
+// Runs a Python trainer in real containers, kills some of them, and lets the trainer try to leak data.
+// The assertions are in ../scenarios.slow.e2e.test.ts.
 import { createHash } from 'node:crypto'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'

@@ -28,7 +28,7 @@ export interface Graph {
 
 const ML_DOMAIN = 'ai.onnx.ml'
 
-/** Like XGBoost's export, a model with only `ai.onnx.ml` nodes imports no standard operators. */
+/** Imports only the operator sets that the nodes use, as XGBoost's export does. */
 export function encodeModel({
   inputs,
   outputs,
@@ -89,7 +89,7 @@ export function node(text: string, attributes: Record<string, number | number[]>
   return { name: outputs, opType, input: named(input), output: named(outputs.split(' ')), attribute }
 }
 
-/** Creates a node of `ai.onnx.ml`, whose attributes also include lists of floats and of strings. */
+/** Creates a node of the domain `ai.onnx.ml`. `lists` has the attributes that are lists of floats or strings. */
 export function mlNode(
   text: string,
   attributes: Record<string, number | number[]>,

@@ -109,7 +109,7 @@ export const SERVED_MODELS: Readonly<Record<string, ModelCase>> = {
   'uint8-input': withInputType(DataType.UINT8),
   'double-input': withInputType(DataType.DOUBLE),
   'tree-ensemble': { onnx: encodeModel(TREE) },
-  // Like scikit-learn's default, this encoder fails on an unknown category, such as the 0 in an agent's test input.
+  // An agent tests a new model with zeros. This encoder fails on them, as scikit-learn's does on an unknown category.
   'one-hot-encoder': {
     onnx: encodeModel({
       inputs: [value('x', ['N'])],

@@ -35,7 +35,7 @@ export class Observer implements AsyncDisposable {
     this.#sources = sources
   }
 
-  /** Runs the cases that have no outcome in `known`. All models are still served, because other cases need them. */
+  /** Runs the cases that have no outcome in `known`. Known models are served anyway, because new cases may use them. */
   async observe(kind: Kind, known: Outcomes = {}): Promise<Outcomes> {
     const sources = this.#sources
     const observeNew = async <Case>(

@@ -25,7 +25,7 @@ async function startAgent(load: Load, folder: string) {
   let loaded: object[] = []
   const catalog = { all: () => loaded, serving: () => loaded[0] }
   const store = await openStore(load, join(folder, 'models'))
-  // An agent that is not ready logs an error.
+  // Ignore the error that an agent logs while it is not ready.
   const readiness = new PodReadiness({
     store,
     catalog,
@@ -60,8 +60,8 @@ export const AGENT_RESTART_FORMATS: Formats = {
       const serve = await startAgent(load, folder)
       for (const version of [VERSION, EARLIER_VERSION]) await serve(version)
     },
-    // The file says that the previous agent served the earlier version, so that version suffices for readiness.
-    // Without the file, the new agent would be ready only with the current version.
+    // A new agent is normally ready only once it serves the current version. The file records that the previous agent
+    // only served an earlier version, so serving that one is enough.
     read: async (load, folder) => {
       const serve = await startAgent(load, folder)
       return { isReadyWithNone: await serve(), isReadyWithEarlier: await serve(EARLIER_VERSION) }

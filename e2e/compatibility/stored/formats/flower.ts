@@ -18,7 +18,7 @@ path = Path(sys.argv[2])
 run_config = {"local-epochs": 2, "variant": "small"}
 `
 
-/** The configs have a value of each type, and the first round has no evaluation. */
+/** Records two rounds. They cover each type of config value, and a round without an evaluation. */
 const WRITE = `
 first = {"train": {"lr": 0.5, "key": b"\\xff\\x00", "layers": [1, 2], "warm": True}, "evaluate": None}
 second = {"train": {"lr": 0.25}, "evaluate": {"split": "test"}}

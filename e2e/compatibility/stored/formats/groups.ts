@@ -46,7 +46,7 @@ const loadStatements = async (load: Load) =>
   await load<typeof Statements>('libraries/federation/artifact/privacy.ts')
 const loadModels = async (load: Load) => await load<typeof Models>('hub/models/stored-model.ts')
 
-/** Returns the fields that 0.5.0 added to every description of a version. */
+/** Returns the fields that 0.5.0 added to a model version's metadata, such as its signed manifest. */
 async function getAddedFields(load: Load) {
   const privacy = (await loadStatements(load)).packPrivacy(STATEMENT, { model: 'city/traffic', version: 2 })
   return { coverage: COVERAGE, privacy }

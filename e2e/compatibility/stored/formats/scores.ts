@@ -225,7 +225,7 @@ export const SCORE_FORMATS: Formats = {
   'an MLflow run with scores and coverage': {
     write: async (load, folder) =>
       await writeFile(join(folder, 'run.json'), JSON.stringify(await planMlflowRun(load))),
-    // The run is stored in MLflow, not in a file. A later release must find it by the same tag, and use the same names.
+    // MLflow stores the run. A later release must keep the tags and metric names, so that it can continue the run.
     read: planMlflowRun,
   },
   'kept runs with seeds, evaluators and an explanation': {

@@ -33,7 +33,7 @@ const DATA = { featureColumns: ['age', 'dose'], labelColumns: ['outcome'] }
 const BY_PATIENT = { data: { ...DATA, groupBy: ['patient'] } }
 const PURPOSE = 'Predict readmissions.'
 
-/** A site stores its owner's decision on a campaign under an ID. These data set settings are inputs to that ID. */
+/** Each of these settings goes into the ID under which a site stores its owner's decision on a campaign. */
 const READER_SETTINGS = {
   sqlite: { table: 'visits' },
   sheet: 'Visits',
@@ -152,7 +152,7 @@ function buildVisits(): string {
   return `patient,dose,ward\n${rows.join('')}`
 }
 
-/** Reads the proposals and adds each one's privacy unit. The unit is `pid`, which the owner has renamed `patient`. */
+/** Reads the campaigns, and sets whom each protects. `pid` is the file's name for the renamed column `patient`. */
 async function readWithUnits(load: Load, folder: string) {
   const proposals = await readProposals(load, folder)
   return proposals.map((proposal) => ({ ...proposal, unit: proposal.rows?.groupBy ? ['pid'] : [] }))

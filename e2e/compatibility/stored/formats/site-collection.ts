@@ -63,8 +63,8 @@ const ACCEPTANCES: Format = {
       await judgeModel(load, folder, { served })
     }
   },
-  // If the center offers no model, `facts` (such as the model's columns and classes) must come from the stored record.
-  // The IDs of the questions to the owner must stay the same across releases, because stored denials refer to them.
+  // `kept` tests that the stored record supplies the model's columns and classes when the center offers no model.
+  // The questions to the owner must keep their IDs across releases, because stored denials refer to those IDs.
   read: async (load, folder) => {
     const served = { active: toVersion(2), waiting: toVersion(4) }
     const kept = await judgeModel(load, folder, { offered: undefined, served })

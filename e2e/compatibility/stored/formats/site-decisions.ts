@@ -57,7 +57,7 @@ interface Review {
   readonly campaigns: Campaigns
   /** Whether the owner has approved the campaign, by UID. */
   readonly decisions: Readonly<Record<string, boolean>>
-  /** The UIDs of the campaigns that the owner has decided on individually, so the decision applies to no others. */
+  /** The UIDs of the campaigns whose decision does not carry over to other campaigns with the same settings. */
   readonly decidedAlone?: readonly string[]
 }
 

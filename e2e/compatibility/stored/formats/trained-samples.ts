@@ -88,6 +88,6 @@ export const TRAINED_SAMPLE_FORMATS: Formats = {
     holdoutSplit: HoldoutSplit.RANDOM,
     settings: { groupBy: ['group'], splitsGroups: true },
   }),
-  // If a retraining finds no history.index, it lists all samples in doubtful.index as possibly trained on.
+  // Without history.index, a retraining cannot tell which samples were trained on, so it marks all as doubtful.
   'doubtful.index': describeHistory({ retrains: true }),
 }

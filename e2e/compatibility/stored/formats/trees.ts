@@ -1,4 +1,4 @@
-// The files of a campaign that grows trees: its state, its descriptor, the published model and the hub's records.
+// The files of a boosted-trees campaign: the trees so far, their descriptor, the published model and the hub's records.
 import { readFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -153,7 +153,7 @@ export const TREE_FORMATS: Formats = {
       await growTrees(load, folder, NUMBER)
       await publishTrees(getParts(folder), writeTo(load, join(folder, 'trees.onnx')))
     },
-    // An import must not add input scaling to a tree model. Only the metadata under TREES_KEY marks a model as one.
+    // An import must leave this file unchanged. It would add input scaling if it missed the TREES_KEY metadata.
     read: async (load, folder) => {
       const { readMetadata, TREES_KEY } = await load<typeof Metadata>(
         'libraries/training/onnx/proto/metadata.ts',
