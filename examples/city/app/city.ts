@@ -162,7 +162,7 @@ function getDistrictState(
 ): DistrictView['state'] {
   if (twins.some(({ stale }) => stale)) return 'unreachable'
   if (!forecast || !detection) return 'waiting'
-  // Check for training before `silent`. Training can delay a small node's predictions, and needs no new readings.
+  // Show `training` even if the predictions are old, because training can delay them on a small node.
   if (!isTrained(forecast.modelVersion) || !isTrained(detection.modelVersion))
     return hasHistory ? 'training' : 'collecting'
   if (forecast.isStale || detection.isStale) return 'silent'

@@ -19,8 +19,8 @@ export interface DistrictView {
   /** Absent until the district has a twin. */
   readonly node: string | undefined
   /**
-   * `collecting`: a model is untrained, and the node is still storing past readings.
-   * `silent`: the node is connected, but its trained models' predictions are old. `unknown`: the twins API is unreachable.
+   * `collecting`: the node is still storing the past readings that training needs. `silent`: the node is connected, but
+   * has sent no recent prediction. `unknown`: the twins API is unreachable.
    */
   readonly state: 'waiting' | 'collecting' | 'training' | 'live' | 'silent' | 'unreachable' | 'unknown'
   /** Whether a trained detector has a current prediction. */
