@@ -63,7 +63,7 @@ const DatasetPolicy = z.strictObject({
   longForm: z.strictObject({ tagColumn: Name, valueColumn: Name }).optional(),
   /** The columns that identify a row's person. If set, minimum counts and guarantees apply to people, not rows. */
   person: z.preprocess((given) => (typeof given === 'string' ? [given] : given), BOUNDS.groupBy).optional(),
-  /** `columns`, `convert`, `person` and `require.groupBy` use the new names. */
+  /** Renames the file's columns. `columns`, `convert`, `person` and `require.groupBy` refer to the new names. */
   rename: reader.rename.refine(
     (names = {}) => isUnique(Object.values(names)),
     'expected a different new name for each column',
@@ -90,7 +90,7 @@ const DatasetPolicy = z.strictObject({
 })
 export type DatasetPolicy = z.infer<typeof DatasetPolicy> & { path: string; sensor?: SensorData }
 
-/** A data set of the owner's DeviceProfile. */
+/** A data set of sensor readings, as the owner's DeviceProfile defines it. */
 export interface SensorData extends Pick<DatasetConfiguration, 'calendar' | 'minCellCount'> {
   /** The collector's database. */
   readonly path: string
@@ -271,7 +271,7 @@ function checkSensorRules(dataset: string, rules: z.infer<typeof DatasetPolicy>)
     )
 }
 
-/** Adds `person` to the allowed `columns`, so that a guarantee can group by it. The site refuses any other use. */
+/** Allows the `person` columns, so that a campaign can group rows by person. The review refuses their other uses. */
 function withPerson(dataset: string, rules: z.infer<typeof DatasetPolicy>): typeof rules {
   const { person, columns, require } = rules
   if (!person) return rules

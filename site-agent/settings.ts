@@ -10,7 +10,7 @@ import type { SiteProfile } from './collection/profile.ts'
 import { type SitePolicy, readPolicy, toPolicy } from './policy.ts'
 import type { SitePaths } from './state.ts'
 
-/** The last valid settings. Only the policy's serving fields are kept, as an invalid policy allows no campaign. */
+/** The stored fallback. It omits the policy's rules for campaigns, because none runs while the policy is invalid. */
 const KeptSettings = z.object({
   formatVersion,
   profile: z.string(),
@@ -58,12 +58,12 @@ export class OwnerSettings {
     const policy = await readPolicy(file, datasets, profile).catch(
       (error: unknown) => void problems.set('PolicyInvalid', error),
     )
-    // Adopt an edited profile only with a valid policy, or a new actuator could run under outdated, looser rules.
+    // While the policy is invalid, ignore profile edits too. The old policy may be too loose for a new actuator.
     if (policy) Object.assign(this, { policy, profile })
     return policy
   }
 
-  /** Call it only while the state directory is locked. */
+  /** Saves the settings as the fallback for the next start. The caller must hold the state directory's lock. */
   async store(): Promise<void> {
     const { acceptance, serve } = this.policy
     const record = this.profile && {
@@ -73,7 +73,7 @@ export class OwnerSettings {
     }
     const digest = digestValue(record)
     this.#stored ||= digestValue(await readRecord(this.#paths.settings, KeptSettings).catch(() => undefined))
-    // Without a profile, delete the record, so that the old profile cannot become the fallback for a later one.
+    // If the site runs without a profile, delete the fallback. A typo in a future profile must not revive the old one.
     if (digest !== this.#stored)
       await (record ? writeRecord(this.#paths.settings, record) : rm(this.#paths.settings))
     this.#stored = digest

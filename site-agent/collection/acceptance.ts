@@ -16,13 +16,13 @@ import { type CommandRule, type ModelShape, type ServedVersions, findObjection }
 const AcceptanceRecord = z.object({
   formatVersion,
   model: z.string(),
-  /** Counts the acceptances. It is part of each decision's ID, so going back to an old version needs a new decision. */
+  /** Counts the acceptances. Decision IDs include the count, so an old approval cannot authorize a later rollback. */
   serial: z.int(),
   /** The model's description from the center. A change to its inputs or outputs needs the owner's acceptance. */
   facts: ModelFacts,
   /** The ID of the decision that accepted `facts`. Absent for the first facts, which need no decision. */
   factsId: z.string().optional(),
-  /** The accepted versions, the most recently accepted first, each with the ID of its decision. */
+  /** The accepted versions, latest acceptance first. `id` identifies the owner's decision. */
   versions: z.array(z.object({ digest: z.string(), id: z.string() })).max(2),
 })
 type AcceptanceRecord = z.infer<typeof AcceptanceRecord>
@@ -39,13 +39,13 @@ export interface ModelSituation {
 }
 
 export interface ModelVerdict {
-  /** The accepted facts, for the collector. They remain even if the center no longer assigns the model. */
+  /** The accepted description of the model. The collector gets it even if the center withdraws the model. */
   readonly facts?: ModelFacts
   readonly rule: CommandRule
   readonly question?: Question | undefined
   /** Completes the sentence "model NAME …". */
   readonly state: string
-  /** `state` describes a problem that the owner cannot solve by accepting something. */
+  /** True if `state` reports a failure, such as a full disk, that no acceptance by the owner would fix. */
   readonly isStuck?: boolean
   /** The IDs of the owner's past decisions about this model that still apply. */
   readonly ids?: readonly string[]
@@ -137,8 +137,8 @@ async function applyDecisions(
 }
 
 /**
- * Updates the record after the agent has switched versions. Until then, an accepted version keeps its `facts`. They say
- * whether the model is trained, so newer facts could let an older, untrained version drive actuators.
+ * Adopts the center's newest `facts`, but only after the agent has switched to the newly accepted version. Otherwise
+ * facts that say "trained" about version 2 could let the untrained version 1 drive actuators.
  */
 function followAgent(
   record: AcceptanceRecord,
@@ -202,6 +202,6 @@ function judgeVersions(
   const next = waiting ?? (objection === 'NotAccepted' ? active : undefined)
   if (!rule.digests || !next || next.digest === rule.digests[0]) return verdict
   const review = askAboutVersion(model, next, objection ? undefined : active)
-  // If the owner has withdrawn the acceptance, ask again under the same ID, so that a version has one decision.
+  // Reuse the ID of a withdrawn acceptance, so that the owner's new answer replaces the old one.
   return { ...verdict, asked: { id: findId(next.digest) ?? toId(model, record, next.digest), review } }
 }

@@ -1,4 +1,4 @@
-// Turns the collector's report into lines for the owner. They may name addresses, so the center never gets them. Pure.
+// Formats the collector's report for the owner. The text may contain addresses, so the center never gets it. Pure.
 import { NOT_ADMITTED } from '#edge-agent/collector/problems.ts'
 import type { CollectorReport, SensorReport } from '#federation/wire/generated/tributary.ts'
 import { countOf } from '#util/text/count.ts'
@@ -50,7 +50,7 @@ export function listCollectorProblems({ sensors, actuators }: CollectorReport): 
           'no device has sent readings recently; check that the devices use the topics or nodes of the profile',
         ]
       : []),
-    // Skip NOT_ADMITTED: the site reports the exact reason itself, and the collector's report lags behind.
+    // NOT_ADMITTED means that the model may not drive the actuator. The site reports that sooner, and with the reason.
     ...actuators.flatMap((each) => (each.problemReason === NOT_ADMITTED ? [] : describe('actuator', each))),
   ]
 }

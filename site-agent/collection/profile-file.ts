@@ -1,4 +1,4 @@
-// Follows the file of the owner's DeviceProfile.
+// Reads the file with the owner's DeviceProfile, and picks up edits to it.
 import * as z from 'zod'
 import { SettingsError } from '#edge-agent/settings-error.ts'
 import { getErrorMessage } from '#util/errors.ts'

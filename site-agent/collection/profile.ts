@@ -29,18 +29,18 @@ export interface SiteProfile extends ProfileFacts {
   /** The file's content. */
   readonly text: string
   readonly warnings: readonly string[]
-  /** An actuator whose model is absent or does not fit gets only its fail-safe. */
+  /** Configures the collector. An actuator stays in its fail-safe state if its model is missing or does not suit it. */
   plan(models: ReadonlyMap<string, ModelFacts>): CollectorPlan & { mismatches: string[] }
 }
 
-/** Throws an error that names each field and its remedy. */
+/** Throws if the profile is invalid or a site cannot run it. The error says which fields are wrong. */
 export function parseProfile(bytes: Uint8Array, context: ProfileContext): SiteProfile {
   const { name, namespace: given, spec } = readDeviceProfile(bytes)
   const unsupported = [...listUnsupported(spec), ...listMissingSecrets(spec, context)]
   if (unsupported.length > 0) throw new Error(unsupported.join('; '))
   const { actuators = [] } = spec
   const profile = { name, namespace: actuators.length > 0 ? findNamespace(given, context) : '', spec }
-  // Passing '' skips the check of the configuration's size, which matters only if a pod gets it in its environment.
+  // Pass '' to skip the size limit. It exists for pods, which get their configuration in an environment variable.
   const invalid = findConfigError(profile, '')
   if (invalid) throw new Error(invalid)
   return {

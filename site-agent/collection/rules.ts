@@ -8,7 +8,7 @@ import type { ModelFacts } from '#federation/sites/model-facts.ts'
 export type ModelShape = Pick<ModelFacts, 'takes' | 'columns' | 'window' | 'classes' | 'output'>
 
 export interface CommandRule {
-  /** The shape that a version must have to command. Absent while no version may. */
+  /** The inputs and outputs that a version needs to drive actuators. If absent, no version may drive them. */
   readonly shape?: ModelShape | undefined
   /**
    * The digests of the accepted versions, if the owner must accept each version. The agent may switch only to
@@ -16,8 +16,8 @@ export interface CommandRule {
    */
   readonly digests?: readonly string[] | undefined
   /**
-   * Digests of the versions that the center cannot replace once they are installed. A version stays here if the owner
-   * withdraws its acceptance, so that the owner can accept it again.
+   * Digests of the versions that the center cannot replace without the owner's consent. Includes versions whose
+   * acceptance was withdrawn, so that they are still installed if the owner accepts them again.
    */
   readonly held?: readonly string[] | undefined
 }
@@ -27,7 +27,7 @@ export interface AgentRules {
   readonly commanding: Readonly<Record<string, CommandRule>>
   /** UIDs of the models that the center assigns. The agent keeps them even if the hub stops listing them. */
   readonly assigned: readonly string[]
-  /** The models that are known to have no version that may command. Their actuators get the fail-safe at once. */
+  /** The models that may not drive actuators now. Their actuators switch to the fail-safe state at once. */
   readonly stopped?: readonly string[]
 }
 
@@ -39,7 +39,7 @@ export type VersionSummary = Pick<
 }
 
 export interface ActiveVersion extends VersionSummary {
-  /** The shape that the model file declares. A part that it does not declare is empty. */
+  /** What the model file says about its inputs and outputs. `columns` or `classes` is empty if the file omits it. */
   readonly declared: Pick<ModelShape, 'columns' | 'classes'> & { readonly rows: number }
   readonly isPersonalized: boolean
 }
@@ -52,8 +52,8 @@ export type ServedVersions = Readonly<
 >
 
 /**
- * Whether no version may drive the actuators. `active` may be missing only because the agent is restarting, so in that
- * case the rule alone decides.
+ * Whether the model's actuators must switch to their fail-safe state. A missing `active` version is not enough for
+ * that, because the agent may only be restarting.
  */
 export const isStopped = (rule: CommandRule, active: ActiveVersion | undefined): boolean =>
   active ? findObjection(rule, active) !== undefined : !rule.shape || rule.digests?.length === 0
@@ -78,7 +78,7 @@ function fitsShape({ columns, rows, classes }: ActiveVersion['declared'], shape:
   )
 }
 
-/** Whether the agent must keep `installed` instead of switching to `next`. Without `next`: whether it is in `held`. */
+/** Whether the agent must refuse to replace `installed` with `next`, or to remove it if `next` is undefined. */
 export function isHeld(
   { digests = [], held = [] }: CommandRule,
   installed: string,

@@ -1,15 +1,13 @@
-// If the owner has not said which column identifies the person, any column with repeated values is a candidate for
-// that role. A set of rows may be described only if it has enough different values in every candidate column. Pure.
+// Protects people if the owner has not said which column identifies them. Every column with repeated values is then a
+// candidate for that role. With a floor of 10, a description lists a diagnosis only if the rows with that diagnosis
+// have 10 different values in each candidate column. Pure.
 import type { Cells, ColumnTable } from '#data-readers/cells/table.ts'
 import { toId } from '#data-readers/windows/group-spelling.ts'
 import { sum, sumBy } from '#util/sum.ts'
 
 /** As in a Statistics task. */
 export const DEFAULT_FLOOR = 10
-/**
- * `areCommon` gives up and returns false after reading this many cells per row, so that wide tables cost no more.
- * With at most this many candidate columns, the limit never changes the result.
- */
+/** Limits the time spent on wide tables. After this many cells per row, `areCommon` gives the safe answer, false. */
 const MAX_CELLS_PER_ROW = 32
 const NO_ID = -1
 
@@ -18,7 +16,7 @@ interface Candidate {
   /** Each row's value as a number from 0, or NO_ID. Equal values have the same number. */
   readonly ids: Int32Array
   readonly needed: number
-  /** Any set with more rows than this has `needed` different values, and needs no scan. */
+  /** A shortcut: any selection of more rows than this is sure to contain `needed` different values. */
   readonly enoughRows: number
 }
 
@@ -35,7 +33,7 @@ export class Candidates {
   readonly #seen: Float64Array
   #scans = 0
 
-  /** @param hasId whether a cell can be a person's id. Other cells, such as empty ones, count as nobody. */
+  /** @param hasId whether a cell's text can be a person's ID. An empty cell, for example, cannot. */
   constructor({ columns }: ColumnTable, floor: number, hasId: (text: string) => boolean) {
     const all = [...columns].flatMap(([name, cells]) => toCandidate(name, cells, floor, hasId) ?? [])
     this.#all = all.sort((one, other) => other.enoughRows - one.enoughRows)
@@ -94,12 +92,12 @@ function toCandidate(
   const sizes = new Uint32Array(numbers.size)
   for (const id of ids) if (id !== NO_ID) sizes[id] = (sizes[id] as number) + 1
   const named = sum(sizes)
-  // Also count the values of rows that were not kept in memory: a sorted file may begin with only a few people.
+  // Only the file's first rows are in memory, and they may belong to a few people. So count the later values too.
   const distinct = sizes.length + sumBy(counts.keys(), (text) => Number(!spellings.has(text)))
-  // Skip columns with few values, or with a different value in every row. A column with empty cells stays a candidate,
-  // because it may name each person only in that person's first row.
+  // A column is no candidate if it has few values (sex) or a new value in every row (row number). Unique values
+  // with gaps do count, because a file may give each person's ID only in that person's first row.
   if (distinct < DEFAULT_FLOOR || sizes.length === ids.length) return undefined
-  // A column with fewer than `floor` values requires all of them. Skipping it would let a higher floor reveal more.
+  // With a floor of 20, a column of 15 values needs all 15. Skipping the column would reveal more than a floor of 10.
   const needed = Math.min(floor, distinct)
   return { name, ids, needed, enoughRows: ids.length - named + sum(sizes.sort().subarray(1 - needed)) }
 }

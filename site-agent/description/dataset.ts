@@ -74,7 +74,7 @@ export async function describeDataset(
   return { description, notes, isCautious: floor.candidates !== undefined }
 }
 
-/** Returns the type of a column whose values `candidates` withholds, so that the description can still list it. */
+/** Finds a column's type without the check of `candidates`, so that the column is listed even if its values are not. */
 function findType(
   cells: Cells,
   title: string,
@@ -103,7 +103,7 @@ function findFloor(table: ColumnTable, policy: DatasetPolicy, group: readonly st
   return { floor, groupBy, groups }
 }
 
-/** Guesses the person's column from its name. A wrong guess reveals nothing, as `Candidates` checks all columns. */
+/** Guesses by name which column identifies the person. A wrong guess is safe, as `Candidates` checks every column. */
 function findPeople({ columns }: ColumnTable): string[] | undefined {
   const [name] =
     [...columns].find(

@@ -240,7 +240,7 @@ describe('site describe', () => {
           return [...kinds.map((kind) => ids[kind as 'person']), ...own].join()
         })
       })
-      // Every other trial drops the columns a and b, so that only the IDs show which rows belong to one person.
+      // Columns a and b are unique to each person, like an ID. Drop them in every other trial, to test the IDs alone.
       const keep = kinds.length + (trial % 2 ? 3 : 0)
       const header = [...random.toShuffled(names).slice(0, kinds.length), 'a', 'b', 'c'].join()
       const lines = [header, ...(trial % 3 ? rows : random.toShuffled(rows))]

@@ -11,8 +11,8 @@ import { TIME } from './summarize.ts'
 /** A number, with or without a unit, or a cell that stands for none. */
 const LIKE_CELL = /^[-+<>≤≥]?\s?\d[\d.,/]*\s?[^\d\s_]{0,4}$|^(?:n\/?a|nan|null|[-?.]+)$/i
 /**
- * The first line counts as a header if its cell occurs nowhere else in at least this many columns whose values
- * otherwise repeat. A data row can have such a rare value in one or two columns.
+ * A first cell such as "sex" above many "f" and "m" suggests a header, but could also be one person's rare value. It
+ * takes this many such columns to be sure.
  */
 const MIN_REPEATING = 3
 const NO_HEADER =
@@ -33,8 +33,8 @@ export async function checkHeader(path: string, options: ReadOptions): Promise<b
 }
 
 /**
- * Throws if the header looks like data: a column's name resembles a number or a time, or, in a table without numeric
- * columns, is also one of the column's values.
+ * Throws if the header looks like a data row, such as a column named "42" or "2026-01-01". In a table without numbers,
+ * the sign is a name that recurs in its own column.
  */
 export function checkNames(
   { columns: all, hasUnitLine }: ColumnTable,
@@ -54,7 +54,7 @@ export function areSurelyNames(
   if (named.some(([name, cells]) => cells.counts.has(name) || isNumberedLike(name, cells))) return false
   const typed = columns.filter(({ type }) => ['Number', 'Time', 'Identifier'].includes(type))
   const words = typed.filter(({ name }) => !isNoId(name)).length
-  // Require more evidence if the reader dropped copies of the first line: they may have been rows of one person.
+  // If the first line recurs in the file, it may be one person's repeated row, so require more evidence.
   if (repeatsHeader) return words > 1
   if (words > 0) return true
   const repeating = named.filter(([, { counts }]) => 2 * counts.size <= sum(counts.values()))

@@ -15,7 +15,7 @@ import { getSensorSettings, omitLayout } from './readings.ts'
 export interface LocalDataset extends LocalFiles {
   /** The JSON that a training pod gets. */
   readonly configuration: string
-  /** The reader settings that differ from the center's because of the policy (such as `rename`) or the profile. */
+  /** The reader settings that the site adds to the center's, such as the policy's `rename`. */
   readonly own?: Terms['data']
   /** Set if the labels come from another data set. */
   readonly log?: LocalFiles & { readonly name: string }
@@ -23,7 +23,7 @@ export interface LocalDataset extends LocalFiles {
 
 export interface Reading
   extends Pick<Terms, 'dataset' | 'data' | 'trainer'>, Partial<Pick<Proposal, 'rows'>> {
-  /** Only the labels are read from this data set. */
+  /** This data set only supplies the labels for another one. */
   readonly isLog?: true
   /** The labels are read from another data set. */
   readonly hasLog?: true

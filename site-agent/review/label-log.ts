@@ -13,7 +13,7 @@ export interface LabelLog {
   readonly policy: DatasetPolicy
 }
 
-/** Keeps unknown keys, so that the reader's schema can reject them later. */
+/** The center's `labelsFrom` setting. Unknown keys pass here, because DatasetConfiguration checks them later. */
 const Request = z.looseObject({
   dataset: z.string().max(253).optional(),
   table: z.record(z.string(), z.unknown()).optional(),
@@ -33,7 +33,7 @@ export async function openDatasets(
   return { dataset: guarded, log, files: await locateWithLog(guarded, log, reading) }
 }
 
-/** Returns undefined if the samples have their own labels. */
+/** Returns the name of the data set that has the labels, or undefined if the samples have their own labels. */
 function findLogName({ labelsFrom }: Terms['data']): string | undefined {
   if (labelsFrom === undefined) return undefined
   const { dataset, ...others } = parseSettings(Request, labelsFrom)

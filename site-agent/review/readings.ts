@@ -1,5 +1,5 @@
-// Decides how the center may read a sensor's readings. The owner's profile fixes their layout. The column of device
-// names may only be used to group rows, so that no window mixes devices. Pure.
+// Decides how the center may read a sensor's readings. Device names stay at the site, so their column may serve only
+// to keep each device's readings in separate windows. The owner's profile fixes the table's layout. Pure.
 import { isDeepStrictEqual } from 'node:util'
 import type { DatasetConfiguration } from '#data-readers/configuration.ts'
 import { toLooseName } from '#data-readers/table/match-columns.ts'
@@ -11,7 +11,7 @@ import { listColumnUses } from './columns.ts'
 
 type Data = Terms['data']
 
-/** Settings for files, which are refused for a sensor. Some could select one device's rows, or read another table. */
+/** Settings that the center may use only for files. On a sensor's data, `where` could single out one device. */
 const FILE_SETTINGS = [
   'csv',
   'sheet',
@@ -64,7 +64,7 @@ function findOtherLayout({ layout, calendar }: SensorData, data: Data): string |
   return 'calendar' in data && !calendar ? "its owner must add the calendar to the site's profile" : undefined
 }
 
-/** Removes `time` and `groupBy`, whose columns the policy need not list. Only `groupBy` may use the device column. */
+/** Exempts `time` and `groupBy` from the policy's column check. Throws if another setting reads the device names. */
 export function omitLayout(dataset: string, settings: DatasetConfiguration): DatasetConfiguration {
   const chosen = { ...settings, time: undefined, groupBy: undefined }
   const isDevice = (name: string): boolean =>

@@ -98,7 +98,7 @@ function findMissingUnit(policy: DatasetPolicy, { rows }: Proposal): string | un
   } = policy
   const unit = getProtectedColumns(policy)
   if (unit) {
-    // `person` alone does not require a Rows guarantee. Together with a limit on epsilon or a budget, it does.
+    // A policy that only names `person` needs no Rows guarantee. One that also sets maxEpsilon or a budget does.
     const needsRows = guarantee !== 'Any' && (groupBy ?? budget ?? maxEpsilon ?? guarantee) !== undefined
     if (rows ? areSameColumns(rows.groupBy, unit) : !needsRows) return undefined
     return `privacy.guarantee of type Rows, with rows.groupBy ${JSON.stringify(unit)}${needsRows || guarantee ? '' : ', or no such guarantee'}`
@@ -118,8 +118,8 @@ function findMissingGuarantee(
 }
 
 /**
- * A Rows guarantee turns off the policy's `minCount`, because refusing too few rows would leak their count. Returns
- * what is missing if the guarantee is too weak to replace `minCount`.
+ * Keeps a weak Rows guarantee from bypassing the policy's `minCount`. Under any Rows guarantee, `minCount` is not
+ * enforced, because a refusal would leak the number of rows.
  */
 function findMissingLimit(
   { require: { minCount, maxEpsilon }, budget }: DatasetPolicy,

@@ -1,4 +1,4 @@
-// Runs a node's collector with the owner's profile. It reports to the parent process, and never connects to the hub.
+// Runs the collector as a site's child process. It reports only to the parent process, and never connects to the hub.
 import { mkdir } from 'node:fs/promises'
 import { type Context, softwareVersion } from '#edge-agent/actions/context.ts'
 import { parseCollectorConfig } from '#edge-agent/collector/configuration.ts'
@@ -24,7 +24,7 @@ export async function collectAtSite(
       configuration: parseCollectorConfig(plan.configuration),
       isStopped: (model) => current?.stopped?.includes(model) === true,
       learned: new Map(plan.learned),
-      // MQTT client IDs derive from this. It stays the same when the profile is edited, so brokers keep the sessions.
+      // MQTT client IDs derive from this value. The site's key survives profile edits, so brokers keep their sessions.
       profile: getPublicKey('Ed25519', identity.secret),
       node: identity.name,
       agent: `unix:${AGENT_SOCKET}`,

@@ -1,4 +1,4 @@
-// Enforces the owner's rules inside the site's agent, and tells the site which versions it has for the actuators.
+// Enforces the owner's rules on model versions inside the agent, and reports which are active or await acceptance.
 import { getClassNames } from '#edge-agent/model-server/http/class-names.ts'
 import type { ActiveModel, Catalog } from '#edge-agent/model-server/install/catalog.ts'
 import type { VersionGuard } from '#edge-agent/model-server/install/version-guard.ts'
@@ -57,7 +57,7 @@ export class ModelGuard implements VersionGuard {
     return this.#rules.assigned.includes(installed.uid ?? '') || this.holds(installed)
   }
 
-  /** Whether the model may drive actuators. `path` must be its qualified name: a short name can match another model. */
+  /** Whether `serving` may drive actuators. The request must say NAMESPACE.NAME, as NAME alone may be another model. */
   admits(path: string, serving: ActiveModel): boolean {
     const rule = path === qualifiedName(serving.manifest) && this.#findRule(serving.manifest)
     return rule ? findObjection(rule, describeActive(serving)) === undefined : false

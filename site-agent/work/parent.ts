@@ -6,7 +6,7 @@ export const AGENT_SOCKET = 'agent.sock'
 
 /** The parent keeps the last message of each child. */
 export function tellParent(message: string | object): void {
-  // Without a callback, a parent that has just been killed would cause an uncaught error.
+  // The callback swallows the error that occurs if the parent has just been killed.
   if (process.connected) process.send?.(message, () => undefined)
 }
 

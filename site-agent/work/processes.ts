@@ -41,7 +41,7 @@ export class SiteProcesses {
   /** The last message of each child. */
   readonly #messages = new Map<string, unknown>()
   #rules: AgentRules | undefined
-  /** The processes that are sent each change of the rules (the agent and the collector), by kind. */
+  /** The agent's and the collector's process, which `setRules` notifies. */
   readonly #followers = new Map<SiteJob['kind'], ChildProcess>()
   readonly #run = randomUUID()
 
