@@ -1,7 +1,7 @@
 // The suites, selected by file name (see CONTRIBUTING.md). Unit tests open no sockets; loopback tests exercise a
 // protocol on localhost; cluster tests use a real kube-apiserver; e2e tests use a full cluster. Oracle tests
 // check that the fault suites detect broken programs, or run the programs of older releases; `make faults` runs them.
-// A file with `.slow` in its name belongs to its suite like any other. Only the runner of `make test` skips it.
+// `.slow` in a file's name does not change its suite. It only makes `make test` skip the file.
 import { availableParallelism } from 'node:os'
 import { configDefaults, defineConfig } from 'vitest/config'
 import { Queue } from './build/test-runner/queue.ts'
