@@ -1,5 +1,5 @@
-// Defines the decisions of `init`: settings, column roles and remarks. The manifests and the terminal output are
-// rendered from a list of them. A later setting or role replaces an earlier one with the same `subject`.
+// The decisions that `init` makes: manifest settings, column roles and remarks to the user. One list of them yields
+// both the manifests and the terminal output. If two decisions set the same field or column role, the later one wins.
 import type * as z from 'zod'
 import type { Dataset } from '#crds/device-profile/dataset.ts'
 import type { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
@@ -45,9 +45,9 @@ export type FieldPath = Path<Parts>
 export interface Setting {
   readonly kind: 'setting'
   readonly subject: FieldPath
-  /** The field's new value. An explicit undefined removes the field. If `choice` is absent, the value stays. */
+  /** The field's new value. Set it to undefined to remove the field, or omit it to change only the field's comment. */
   readonly choice?: unknown
-  /** Becomes the field's comment, in full sentences. */
+  /** The reason for the value, in full sentences. It is written as the field's comment in the manifest. */
   readonly evidence?: string | undefined
 }
 
@@ -57,10 +57,10 @@ export type OpenQuestion = { readonly text: string } & (
   | { readonly flag: 'role'; readonly answers: readonly ('category' | 'subject' | 'number')[] }
 )
 
-/** Printed as "`evidence`, so `choice`; `flag`". Use the kind `warning` if the result is probably wrong. */
+/** A message to the user, printed as "EVIDENCE, so CHOICE; FLAG". A warning means that the result is probably wrong. */
 export interface Remark {
   readonly kind: 'note' | 'warning'
-  /** The name of a column, or else a few words for a part of the data or the campaign. */
+  /** What the remark is about: a column's name, or a short topic such as `device`. */
   readonly subject: string
   readonly evidence: string
   /** What follows from the evidence. */
@@ -97,7 +97,7 @@ export const explain = (subject: FieldPath, evidence: string): Setting => ({
   evidence,
 })
 
-/** Sets each of the fields that has a value, and leaves the part's other fields alone. */
+/** Returns a setting for each defined value in `fields`. For example, `{ rounds: 5 }` sets `campaign.rounds`. */
 export function setFields<Part extends keyof Parts>(
   part: Part,
   fields: Partial<NonNullable<Parts[Part]>>,

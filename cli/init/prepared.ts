@@ -19,7 +19,7 @@ export type Prepare = (name: string, request: Request, model: Uint8Array | undef
 
 /** Supplies the labels for a table from another source, such as the log of `--events`. */
 export interface Labeler {
-  /** Returns the adjusted request, the target to predict, and a step that adds the data set with the labels. */
+  /** Plans the labeling. Returns the request to use from now on, what to predict, and a step that adds the labels. */
   readonly plan: (data: Tables, request: Request) => { request: Request; target: Target; step: Step }
   /** Returns the links to create: one in each node's data directory (`dirs`), pointing to the file with the labels. */
   readonly link: (dirs: readonly string[]) => Entry[]

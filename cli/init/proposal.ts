@@ -1,4 +1,4 @@
-// What `init` proposes for some data. It grows by steps, each of which reads the decisions so far and adds its own.
+// What `init` proposes for some data: a list of decisions, built by steps that each see the earlier decisions.
 import type { Decision, FieldPath, Parts, Setting } from './decisions.ts'
 
 export const TASKS = ['classification', 'regression', 'forecast', 'anomalies'] as const
@@ -17,7 +17,7 @@ export interface Proposal {
   readonly rows: ReadonlyMap<string, number>
   /** The number of groups of each node, if a table has `groupBy`. In a large table, only the first rows count. */
   readonly groups?: ReadonlyMap<string, number> | undefined
-  /** The subject with the most rows among those that were read. It is set only for trees. */
+  /** The largest group of rows, such as one patient's. Set only for trees, where a leaf could expose one group. */
   readonly largestGroup?: { readonly columns: readonly string[]; readonly rows: number } | undefined
   /** The rounded mean and deviation of a table's numeric inputs and label, by name. `fixScales` applies them. */
   readonly scales?: ReadonlyMap<string, FixedScale>

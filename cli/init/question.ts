@@ -19,9 +19,9 @@ export class Question extends Error {
 }
 
 /**
- * Runs `work`, asks the user about its open questions, and runs it again with each answer as a flag. A question is
- * either thrown, or attached to a guess in the proposal. An empty answer accepts the guess, which `kept` then
- * remembers.
+ * Runs `work`, and asks the user any question that it throws or attaches to a warning. Each answer becomes a flag, with
+ * which `work` runs again. An empty answer accepts init's guess, and `kept` records the question so that it is not
+ * asked again.
  */
 export async function withAnswers<Result extends { readonly proposal: Proposal }>(
   flags: InitFlags,

@@ -1,4 +1,4 @@
-// Shows the role of each column.
+// Formats the role of each column, such as label or category, for the terminal.
 import { quote } from '#data-readers/table/diagnosis.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import { padColumns } from '#util/text/columns.ts'

@@ -1,4 +1,4 @@
-// Proposes the label and the data set for the log of `--events`.
+// Proposes how to train on the event log given with `--events`: the label to predict, and a data set for the log.
 import { basename, join, resolve } from 'node:path'
 import { quote } from '#data-readers/table/diagnosis.ts'
 import { formatList } from '#util/text/shorten.ts'

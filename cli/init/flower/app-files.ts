@@ -1,4 +1,4 @@
-// Chooses the files of a Flower app that go into the image of every node, and names those that may hold data.
+// Chooses which files of a Flower app go into the nodes' container image, and warns of those that may hold data.
 import { existsSync, lstatSync, readdirSync, realpathSync, statSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { countOf } from '#util/text/count.ts'
@@ -9,7 +9,7 @@ import { type Gitignore, matchEntries, readGitignore, readOuterGitignores } from
 export interface AppFiles {
   readonly root: string
   readonly copied: readonly { readonly path: string; readonly size: number }[]
-  /** What .gitignore lists. The path of a directory ends with a slash. */
+  /** The files and directories that .gitignore excludes. The path of a directory ends with a slash. */
   readonly ignored: readonly string[]
   /** The symbolic links whose targets are copied. */
   readonly links: readonly string[]

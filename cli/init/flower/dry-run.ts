@@ -1,5 +1,5 @@
-// Runs a ServerApp against the fake nodes of tributary_fl.flower.record. Each run has its own process and its own
-// temporary copy of the app and home directory. Only what the app writes to caches or absolute paths outlasts a run.
+// Tries out a Flower ServerApp against the fake nodes of tributary_fl.flower.record. Each run gets its own process, a
+// copy of the app and a temporary home directory. Only files written to caches or absolute paths remain afterward.
 import { spawnSync } from 'node:child_process'
 import { closeSync, existsSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -88,7 +88,7 @@ const REMEDIES: Readonly<Record<Exclude<Problem['problem'], 'Refused' | 'Unusabl
 export const refuse = (reason: string): Error =>
   new Error(`nothing was written, because the ServerApp ${reason}`)
 
-/** Appends the files that .gitignore kept out of the dry run, because the app's own error rarely names them. */
+/** Adds the names of the git-ignored files to an error message, as the app may have failed for lack of one. */
 export const explainFailure = ({ app }: DryRunRequest, message: string): string =>
   [message, ...describeIgnored(app).map(sanitize)].join('. Note that ')
 

@@ -25,11 +25,11 @@ export function readOuterGitignores(dir: string): Gitignore[] {
   return files
 }
 
-/** Returns a test of whether an entry of `dir` is ignored. The first of `files` (the nearest) that matches decides. */
+/** Returns a function that tells whether a name in `dir` is ignored. Earlier `files` override later ones. */
 export function matchEntries(dir: string, files: readonly Gitignore[]) {
   const matchers = files.map((file) => {
     const parents = relative(file.dir, dir).split('/').filter(Boolean)
-    // Un-ignore `dir` and its parents. The caller has already entered them, perhaps as a nearer .gitignore allows it.
+    // `dir` itself is included, even if this .gitignore excludes it or a parent: a nearer one may have overridden that.
     const entered = parents.map((_, index) => `!/${'*/'.repeat(index + 1)}`)
     const rules = ignore({ ignorecase: false, allowRelativePaths: true }).add(file.patterns).add(entered)
     return (name: string) => rules.test(join(...parents, name))

@@ -190,7 +190,7 @@ function proposeCollection(
           ),
         ]
       : []),
-    // Replace the whole data set: one that reads a sensor needs no `time` or `groupBy`, as the collector stores both.
+    // Drop the data set's earlier settings, such as `time` and `groupBy`: the collector stores time and device itself.
     set('dataset', { sensor: name, calendar: calendar && { ...(timeZone && { timeZone }), ...calendar } }),
     explain(
       'dataset.sensor',

@@ -57,7 +57,7 @@ const LAYOUTS = {
   None: 'The files have no labels.',
 }
 
-/** `model` has the inputs and outputs of the user's model. */
+/** Proposes a campaign on images or audio. `model` is set if the user supplied a model file. */
 export function proposeForMedia(name: string, data: Media, flags: TargetFlags, model?: ModelPorts): Proposal {
   const layouts = [...data.nodes.values(), ...(data.test ? [data.test] : [])].map(({ layout }) => layout)
   const layout = chooseLayout(layouts, flags)

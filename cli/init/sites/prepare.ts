@@ -95,7 +95,7 @@ function toSource(
     )
   const values = new Set(labels.flatMap((column) => Object.keys(column?.values ?? {})))
   const isBare = values.size < 2 && labels.every((column) => column !== undefined && !column.quantiles)
-  // A detector of anomalies does not learn from its label.
+  // Anomaly detection does not train on the label, so the label may have just one value.
   if (isBare && task !== 'anomalies')
     throw new Error(`--label ${label}: the descriptions show fewer than two of its values; ${WITHHELD}`)
   const hasClasses =

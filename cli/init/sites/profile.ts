@@ -1,4 +1,4 @@
-// Turns the descriptions of sites into the profiles of their columns. A description has shares and quantiles, but no rows.
+// Builds column profiles from the statistics that sites give instead of rows: value frequencies and quantiles.
 import { convertCells } from '#data-readers/cells/convert.ts'
 import { EMPTY, type Moments, pool } from '#federation/coordinator/summary/moments.ts'
 import { type ColumnDescription, type DatasetDescription, PERCENTS } from '#site-agent/description/format.ts'
@@ -11,7 +11,7 @@ const KINDS: Partial<Record<ColumnDescription['type'], Profile['kind']>> = {
   Text: 'text',
 }
 
-/** Applies the conversions in `settings`. The columns in `classes` are class labels, so their quantiles are ignored. */
+/** Profiles the columns as `settings` would convert them. `classes` are the label columns to treat as categories. */
 export function profileSites(
   datasets: readonly DatasetDescription[],
   settings: Settings,

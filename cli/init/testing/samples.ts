@@ -120,7 +120,7 @@ export const SAMPLES: Record<string, Sample> = {
   'image-table': (dir) => writeMedia(dir, TABLE),
 }
 
-/** Three tanks send an address and a frame counter beside their readings. */
+/** The MQTT messages of three tanks. Besides its readings, each has a device address and a message counter. */
 export const UPLINKS = Array.from({ length: ROWS }, (_, row) => {
   const arrivedMs = Date.UTC(2026, 0) + 1000 * Math.floor(row / 3)
   const object = {

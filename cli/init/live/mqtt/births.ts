@@ -1,6 +1,6 @@
-// Finds Sparkplug B senders whose birth message was missed. Only a birth message maps aliases to names and has the
-// values that never change. An edge node sends it on connecting, so a node that is already connected needs a rebirth
-// request.
+// Finds Sparkplug B senders whose birth message init has missed. That message names the metrics, which later messages
+// identify by numeric aliases, and it alone has the values that never change. A sender publishes it only when it
+// connects or receives a "rebirth request".
 import { decodePayload } from '#edge-agent/collector/payloads/sparkplug-protobuf.ts'
 import {
   isSparkplugTopic,
@@ -14,12 +14,12 @@ import { note, type Remark, warn } from '../../decisions.ts'
 import { matchesBirths } from '../address.ts'
 
 export class BirthTracker {
-  /** The names and aliases that each sender has declared. */
+  /** For each sender, the metric names and aliases in its birth message. */
   readonly #declared = new Map<string, Set<unknown>>()
-  /** Maps each sender that has sent undeclared metrics to the topic for its rebirth request. */
+  /** For each sender whose birth message is missing, the topic on which to request it again. */
   readonly #missing = new Map<string, string>()
 
-  /** Returns the topic for a rebirth request if the message has undeclared metrics. */
+  /** Tracks a message. If no birth message has declared one of its metrics, returns the topic for a rebirth request. */
   take({ topic, payload }: ReceivedMessage): string | undefined {
     const address = isSparkplugTopic(topic) ? tryCall(() => parseSparkplugTopic(topic)) : undefined
     const metrics = address && tryCall(() => decodePayload(payload).metrics)
@@ -34,7 +34,7 @@ export class BirthTracker {
     return toRebirthTopic(address)
   }
 
-  /** Warns of the missing births. */
+  /** Returns a warning if birth messages are missing. `isRequested` is true if the user passed `--rebirth`. */
   explain(filter: string, isRequested: boolean): Remark | undefined {
     if (this.#missing.size === 0) return undefined
     const topics = formatCells([...new Set(this.#missing.values())])
@@ -52,7 +52,7 @@ export class BirthTracker {
   }
 }
 
-/** Returns the topic for a rebirth request if the filter names one edge node, which may be silent until it is asked. */
+/** If the topic filter names one edge node, returns its topic for rebirth requests. It may be silent until asked. */
 export function findNamedNode(filter: string): string | undefined {
   const [, group, node] = /^spBv1\.0\/([^/+#]+)\/[^/]+\/([^/+#]+)/.exec(filter) ?? []
   return group === undefined || node === undefined ? undefined : toRebirthTopic({ group, node })

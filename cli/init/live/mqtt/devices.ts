@@ -110,8 +110,8 @@ function separate(
 }
 
 /**
- * Whether the values of `key` seem to be devices. Devices send mostly the same numeric fields, whereas quantities such
- * as `power` each have their own.
+ * Guesses whether `key` identifies devices. The topics `plant/press1` and `plant/press2` send the same numeric fields,
+ * so they are devices. `plant/power` and `plant/heat` send different fields, so they are not.
  */
 function sharesFields(key: Key, { readings, paths }: Traffic, propertyLevel = -1): boolean {
   if (new Set(readings.map(key)).size === 1) return true
@@ -125,7 +125,7 @@ function sharesFields(key: Key, { readings, paths }: Traffic, propertyLevel = -1
   return 2 * [...owners.values()].filter(({ size }) => size > 1).length >= owners.size
 }
 
-/** Whether Influx measurement names are kinds of readings, not machines. True if a tag varies within a measurement. */
+/** Whether Influx measurements name quantities, not machines, as `heat,host=a` and `heat,host=b` show for `heat`. */
 function areMeasurementsKinds({ context }: Traffic): boolean {
   return [...context].some(([path, all]) => {
     const lines = path.startsWith('tags.') ? all.filter(({ reading }) => isInflux(reading.entry)) : []
@@ -134,7 +134,7 @@ function areMeasurementsKinds({ context }: Traffic): boolean {
   })
 }
 
-/** Whether the field's values name quantities: one of them is the label's name, or they are OPC UA variable IDs. */
+/** Whether the field says what was measured, like `NodeId` in OPC UA, or `tag` in `{tag: "wear"}` for label wear. */
 export function namesQuantities(path: string, context: Values, label: string | undefined): boolean {
   if (path === 'NodeId' && context.has('Value.Value')) return true
   return (

@@ -43,7 +43,7 @@ const HELD_PAUSES = 3
 const MIN_COUNTED = 5
 const RARE_SECONDS = 3600
 const DAY_SECONDS = 86_400
-/** The limit of carryForwardSeconds. */
+/** The largest value that a property's `carryForwardSeconds` allows: one year. */
 const MAX_HOLD_SECONDS = 31_536_000
 
 /** `fallback` names a single value. The label comes first, so that the limit on properties does not drop it. */
@@ -74,7 +74,7 @@ export function proposeFields(
   const total = new Set(observations.map(({ reading }) => reading)).size
   const pauses = usable.map(({ all }) => listPauses(all))
   const intervals = pauses.map((own) => getQuantile(own))
-  // Sparkplug B sends a field only when it changes, so use the pauses between a device's messages, not those per field.
+  // Estimate how often a device reports. Sparkplug B sends a field only when it changes, so time its whole messages.
   const usual = isLasting(observations) ? listPauses(observations) : intervals.filter(Number.isFinite)
   const usualSeconds = Math.round(getQuantile(usual) / 1000)
   // One rare field, such as a firmware version, is no reason for steps.

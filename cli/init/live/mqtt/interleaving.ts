@@ -1,6 +1,6 @@
-// Uses the timing of readings to tell whether a field is a state (run, stop) or separates series (line a, line b).
-// Readings of a new state replace those of the old one, whereas readings of a second series come in addition. Below, a
-// "text" is one value of that field, and an "instant" is a burst of readings that are sent together.
+// Tells from timing whether a message field is one machine's state (run, stop) or names separate series (line a, b).
+// A machine reports one state at a time, whereas two lines report in parallel. Below, a "text" is one value of the
+// field, and an "instant" is a burst of readings that are sent together.
 import { listSteps } from '#data-readers/cells/table.ts'
 import { sum } from '#util/sum.ts'
 import { getQuantile } from '../../columns/order.ts'
@@ -25,33 +25,33 @@ export interface Pattern {
   readonly isRegular: boolean
   /** Whether all readings together come at a steady rate. */
   readonly hasOneRhythm: boolean
-  /** Whether some measurement changes much less between readings with the same field value than across field values. */
+  /** Whether the field splits some measurement into smoother curves, as when line a stays near 10 and b near 90. */
   readonly separatesValues: boolean
 }
 
-/** Readings share an instant if they are closer than this share of the usual pause. */
+/** Readings belong to one instant if the gap between them is at most this fraction of the usual gap. */
 const INSTANT_SHARE = 0.1
-/** The width of an instant if the readings are too few to have a usual pause. */
+/** The largest gap within an instant, if there are too few readings to measure the usual gap. */
 const INSTANT_MS = 50
 /** The repetitions that are needed to detect a steady rate. */
 const MIN_REPEATS = 3
-/** A randomly changing state can recur at a steady rate by chance, but not this many times. */
+/** A value that recurs at a steady rate this many times is unlikely to do so by chance. */
 const SURE_REPEATS = 10
 /** The share of readings that must fit a pattern. The rest allows for lost and delayed messages. */
 const NEARLY_ALL = 0.8
-/** Timestamps are too coarse to use if their usual pause is over this many times the pause between arrivals. */
+/** If messages arrive over this many times as often as their timestamps advance, the arrival times are used instead. */
 const COARSER = 4
 /** Pauses are steady if they differ by less than this factor. A skipped reading would double a pause. */
 const STEADY = 1.5
 /** The field counts as changing often if it changes in this share of the readings. */
 const OFTEN = 0.25
 /**
- * A measurement may be constant for each value of the field, as the frequency is for each radio channel. That is
- * evidence of separate series only if at least this share of the changing measurements depend on the field.
+ * Keeps a radio channel from being taken for a machine only because each channel has its own fixed frequency. Such
+ * fixed values suggest separate machines only if at least this share of the varying measurements depend on the field.
  */
 const MANY = 0.25
 
-/** Sorts readings by timestamp, or by arrival time if the timestamps are too coarse. `order` has the sorted indexes. */
+/** Sorts the readings by time, and groups those sent together. `order` has their original indexes, earliest first. */
 export function groupIntoInstants(
   clocks: readonly (readonly [ownMs: number, arrivedMs: number])[],
 ): Timing & { order: number[] } {
@@ -110,7 +110,7 @@ export function judgeField(
 const isSteady = (pauses: readonly number[], usual = pauses): boolean =>
   getQuantile(pauses, NEARLY_ALL) < STEADY * getQuantile(usual, 1 - NEARLY_ALL)
 
-/** Detects a steady rate. `common` lists the readings with the field's most frequent value, `second` with the next. */
+/** Detects a steady rate. `common` and `second` are the indexes of the readings with the two most frequent texts. */
 function findRhythm(
   common: readonly number[],
   second: readonly number[],

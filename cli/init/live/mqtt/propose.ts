@@ -41,7 +41,7 @@ interface Source {
   readonly survey: Survey
 }
 
-/** Each attempt replays all messages, and separates the series of one field. */
+/** The most sensors to try. Each attempt replays all messages, and can separate series by one more field. */
 const MAX_ATTEMPTS = 8
 const MAX_NODES = 100
 const ONE_MACHINE = warn('device', 'no level or field names a device', {
@@ -92,7 +92,7 @@ function draftSensor(
 ): Draft {
   const { clock, quality } = survey
   const { timestamp } = clock
-  // With selectors, a message that is a list needs `batch: .`. Otherwise, the collector reads the list as one reading.
+  // A path such as `[line=a].heat` works on a JSON array only if `batch: .` makes each element its own reading.
   const isList =
     separation.splits.size > 0 && survey.readings.some(({ entry }) => Array.isArray(entry.envelope))
   const batch = survey.batch ?? (isList ? '.' : undefined)
@@ -159,7 +159,7 @@ function selectProperties(
   ignore: readonly string[],
 ): (path: string, level: string | undefined) => boolean {
   const keys = new Set([device, ...[...splits.values()].flat()])
-  // Device, series and quality fields normally get no column. Keep those in `--ignore`, which must find its column.
+  // Fields that hold a device, series or quality get no column, unless `--ignore` names them: it needs the column.
   const ignored = [...keys, ...quality.paths].filter((path) =>
     ignore.some((text) => namesPath(text, path ?? '')),
   )
@@ -180,7 +180,7 @@ function checkFields(
     throw new Error(`--label ${label}: init has not heard it; ${formatRemarks([unborn], 'warning').join()}`)
 }
 
-/** Names the label if no label value was stored, and the inputs if no input was, as when the machine is off. */
+/** Lists the label and the numeric inputs for a warning if either got no values at all, as when the machine is off. */
 function listStarved(
   fields: ProposedSensor['fields'],
   values: readonly ReplayedValue[],
@@ -289,7 +289,7 @@ function replay(
     intake.closeDueSteps(Infinity)
     return intake.skipped
   })
-  // Do not count unknown aliases. `surveyMessages` reports them, and a real collector would request a rebirth.
+  // Unknown Sparkplug aliases are no loss: a real collector would ask for their names. `surveyMessages` reports them.
   return { rows, values, skipped: sumSkipped(skipped.map(({ unknownAlias: _early, ...others }) => others)) }
 }
 

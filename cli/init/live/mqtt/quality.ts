@@ -1,5 +1,5 @@
-// Finds the field with which senders mark bad values, and rates its flags by the same rules as a file's quality column.
-// The sensor gets a list of good flags only if the collector's default list would misjudge one of them.
+// Finds the message field that marks a value as good or bad, such as `quality: "BAD"`, by the same rules as for files.
+// The proposed sensor lists the good flags only if the collector's default list would misjudge a flag.
 import { GOOD_FLAGS, UA_STATUS, UA_UNCERTAIN } from '#edge-agent/collector/payloads/quality.ts'
 import { sumBy } from '#util/sum.ts'
 import { formatCells } from '../../columns/profile.ts'
@@ -43,9 +43,9 @@ const SHORT_NAME = /^qv?$/i
 const VALUE_PATH = new RegExp(`^(.*\\.|)(?:${VALUE_KEYS.join('|')})(?:\\.Body)?(?:\\.\\d+)?$`)
 /** Fields that identify a message as OPC UA, because only its DataValue and DataSetMessage have them. */
 const UA_FIELD = /(?:^|\.)(?:(?:Source|Server)Timestamp|DataSetWriter(?:Id|Name))$/
-/** The lowest good OPC UA status code other than 0. It is the bit that marks a code's lower bits as details. */
+/** The lowest good OPC UA status code above 0. Lower bits are valid only if this bit is set. */
 const UA_DETAIL = 0x400
-/** The most entries in a sensor's `quality.good`, and the longest entry. */
+/** The limits of a sensor's `quality.good`: the number of flags, and the length of each. */
 const MAX_GOOD = { flags: 16, length: 64 }
 const ASSUMED = note(
   'StatusCode',
@@ -77,7 +77,7 @@ export function findQuality(
     [...context.keys()].some((path) => UA_FIELD.test(path)) ||
     context.get('MessageType')?.[0]?.value === 'ua-data'
   const isAssumed = !chosen && isUa && !excluded.some((name) => UA_STATUS.test(name ?? ''))
-  // If these messages use `StatusCode` for something else, name `Status`, so that `StatusCode` is not read as a flag.
+  // The sensor may name either field. Choose `Status` if `StatusCode` has another meaning in these messages.
   const field = candidates.some(({ name }) => name === 'StatusCode') ? 'Status' : 'StatusCode'
   const listPaths = (all: readonly Candidate[]): string[] =>
     all.flatMap((each) => each.places.map(({ path }) => path))
@@ -114,7 +114,7 @@ function judge(name: string, places: readonly Place[]): Candidate {
   const { good, others, areKnown } = rate(name, [...new Set(texts)], isBesideValue)
   const isOther = new Set(others)
   const bad = texts.filter((text) => isOther.has(text)).length
-  // The collector treats any object as a bad flag. If good flags are objects too, read a member such as `Code` instead.
+  // The collector takes any object for a bad flag. So if a good status is an object, such as `{Code: 0}`, read `Code`.
   const isInside =
     UA_STATUS.test(name) &&
     ((part !== undefined && good.length > 0) || places.some((place) => place.texts.includes('')))
@@ -140,7 +140,7 @@ function judge(name: string, places: readonly Place[]): Candidate {
   }
 }
 
-/** Rates the flags. `rateFlags` recognizes OPC UA only by a code that is not good, so one is added temporarily. */
+/** Sorts flags into good and other ones. `hint` is a fake flag that makes `rateFlags` apply OPC UA's rules. */
 function rate(name: string, texts: readonly string[], isBesideValue: boolean): ReturnType<typeof rateFlags> {
   const isUa = texts.every(
     (text) => text.endsWith('(0x0)') || (UA_STATUS.test(name) && (text === '0' || Number(text) >= UA_DETAIL)),
@@ -172,7 +172,7 @@ function judgeBeside(name: string, { areKnown, kept, bad }: Evidence): Candidate
   return kept > bad ? 'likely' : 'doubt'
 }
 
-/** Judges a field with no measured value beside it. This is stricter, as it may be a product's quality or a state. */
+/** Judges a field that is not next to a `value` field. It needs more evidence, as `quality` may then rate a product. */
 function judgeAlone(name: string, { hasGood, others, areKnown, kept, bad }: Evidence): Candidate['verdict'] {
   if (!areKnown) return 'none'
   const isUa = others.some(

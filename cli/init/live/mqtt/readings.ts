@@ -73,11 +73,11 @@ export function decodeReadings(messages: readonly ReceivedMessage[]): DecodedRea
   return { all, batch, omitted, early }
 }
 
-/** Returns the fields of the message around a batch of readings, without the batch itself. */
+/** Returns the fields that a message's readings share, such as `site` in `{site: "a", metrics: […]}`. */
 const flattenEnvelope = ({ envelope = {} }: Entry, batch = 'metrics'): Map<string, unknown> =>
   Array.isArray(envelope) ? new Map<string, unknown>() : flatten(envelope, () => undefined, batch)
 
-/** Returns a cached function that lists the fields of an entry and of the message around it. */
+/** Returns a function that lists a reading's fields, including those that its message shares. It caches the lists. */
 export function createFieldLister(batch: string | undefined): (entry: Entry) => ReadonlyMap<string, unknown> {
   const known = new Map<unknown, Map<string, unknown>>()
   const remember = (key: unknown, list: () => Map<string, unknown>): Map<string, unknown> => {
@@ -171,7 +171,7 @@ function findNamedValue({ content, envelope }: Entry): Map<string, unknown> | un
 export const isInflux = ({ content }: Entry): boolean =>
   hasFields(getField(content, 'fields')) && hasFields(getField(content, 'tags'))
 
-/** Whether the entry is SenML or Sparkplug B. These have only named values, without fields such as tags. */
+/** Whether the entry is SenML or Sparkplug B, in which every field is a measurement and none is metadata. */
 export const hasOnlyValues = (entry: Entry): boolean => entry.getOrigin !== undefined && !isInflux(entry)
 
 /** A line of Influx has each field under two paths. */

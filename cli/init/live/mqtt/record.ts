@@ -16,14 +16,14 @@ export interface Recording {
   readonly messages: readonly ReceivedMessage[]
   /** Why the recording is incomplete. */
   readonly problems: readonly string[]
-  /** The topics of the rebirth requests. */
+  /** The topics on which init has asked Sparkplug senders to repeat their birth messages (`--rebirth`). */
   readonly requested?: readonly string[]
 }
 
 const TIMEOUT_MS = 10_000
 const MAX_RECORDED = { bytes: 16 * 1024 ** 2, messages: 50_000 }
 
-/** Asks each Sparkplug edge node for a rebirth at most once, because its birth messages go to all subscribers. */
+/** Asks Sparkplug edge nodes to repeat their birth messages, but each only once, as all subscribers get the reply. */
 class RebirthRequester {
   readonly topics = new Set<string>()
   readonly #births = new BirthTracker()

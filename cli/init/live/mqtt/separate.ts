@@ -1,5 +1,5 @@
-// Chooses how to separate series that one property would mix, such as the temperatures of two lines. They become
-// devices if each has its own label, and otherwise separate properties.
+// Keeps one property from mixing several series, such as the temperatures of lines a and b. If each line reports the
+// label to predict, the lines become two devices. Otherwise, each line's temperature becomes its own property.
 import { findFields } from '#edge-agent/collector/payloads/fields.ts'
 import { formatCells } from '../../columns/profile.ts'
 import { formatRemarks, note, type Remark, warn } from '../../decisions.ts'
@@ -14,7 +14,7 @@ import type { Survey } from './survey.ts'
 export interface Separation {
   /** The fields that have been tried for identifying the device. The sensor uses the last one. */
   readonly devices: readonly string[]
-  /** Maps a property's source path to the fields that split it. Each value of those fields gets its own property. */
+  /** The properties to split, and by which fields. `heat` → `['line']` gives one `heat` property for each line. */
   readonly splits: ReadonlyMap<string, readonly string[]>
   /** The source paths of the properties that the sensor omits, mostly because their series cannot be separated. */
   readonly leftOut: readonly string[]
@@ -44,7 +44,7 @@ export function selectSeries(
     : undefined
 }
 
-/** Returns the next separation to try, which splits up one of the mixed series in `mixes`, or undefined if none can. */
+/** Extends the attempt's separation to resolve one of `mixes`. Returns undefined if none can be resolved. */
 export function separate(
   mixes: readonly Mix[],
   attempt: Attempt,
@@ -77,7 +77,7 @@ export function separate(
     return { ...UNSEPARATED, devices: [...separation.devices, device.key], remarks: [remark] }
   }
   const others = mixes.filter((mix) => !hasLabel(mix))
-  // The chosen field's values go into property names. Prefer a field of measurement names, then the shortest texts.
+  // The field's values become part of property names, so prefer readable ones: measurement names, then short texts.
   const rank = ({ kind, texts }: Mix): number =>
     kind === 'name' ? 0 : kind === 'integer' ? MAX_PATH_LENGTH : ([...texts][0]?.length ?? 0)
   const split = others.toSorted((one, other) => rank(one) - rank(other)).find((mix) => canSplit(mix, attempt))
@@ -89,7 +89,7 @@ export function separate(
 const listMixed = ({ places }: Mix, fields: readonly MessageField[]): MessageField[] =>
   fields.filter((_, at) => places.has(at))
 
-/** Whether each value of the field always comes with the same result of `get`. */
+/** Whether the field `key` determines the result of `get`, as a line's name may determine its unit of measurement. */
 function determines(
   key: string,
   observations: readonly Observation[],

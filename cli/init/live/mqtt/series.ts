@@ -14,12 +14,12 @@ export interface ReplayedValue extends TakenValue {
   readonly message: ReceivedMessage
 }
 
-/** The kinds of fields that can separate series, best first. `name` is an Influx, SenML or Sparkplug B name. */
+/** What can tell series apart, best first. `name` is a measurement's name, and `level` is a level of the topic. */
 const KEY_KINDS = ['tag', 'text', 'name', 'integer', 'level', 'number'] as const
 type KeyKind = (typeof KEY_KINDS)[number]
 
 export interface Mix {
-  /** The path of the field in which the series differ, or the number of the topic's level. */
+  /** What tells the series apart: a field's path, such as `line`, or the position of a topic level, such as `2`. */
   readonly key: string
   readonly kind: KeyKind
   readonly texts: Set<string>
@@ -27,14 +27,14 @@ export interface Mix {
   readonly places: Set<number>
   /** False if the field may just be a state of one machine, such as its mode. */
   readonly isSure: boolean
-  /** Set if the field's values recur at no steady rate. Such a text field may be a state, so it is tried last. */
+  /** Set if the field changes at irregular times. A text field that does so may be a state, so it is tried last. */
   readonly isIrregular?: boolean
 }
 
 export interface SeriesOptions {
   readonly properties: readonly PropertyFields[]
   readonly batch: string | undefined
-  /** Whether a field cannot tell series apart, such as the time or the label. */
+  /** Whether to skip a field when looking for what tells series apart. The time and the label are skipped. */
   readonly isExempt: (path: string) => boolean
   readonly isIgnored: (place: number) => boolean
 }
@@ -47,7 +47,7 @@ type Found = Omit<Mix, 'places' | 'texts'> & { readonly texts: readonly string[]
 const STATE_NAME = /(?:state|status|mode|phase|step|event)$/i
 const SELECTORS = /^(?:\[[^\]]*\]\.)+/
 
-/** Finds mixed series. `collisions` names properties that seem mixed, but whose series no field tells apart. */
+/** Finds properties that mix series: `mixes` if something tells the series apart, and `collisions` if nothing does. */
 export function findMixes(
   values: readonly ReplayedValue[],
   options: SeriesOptions,
@@ -81,9 +81,8 @@ export function findMixes(
 }
 
 /**
- * Whether a track seems to mix series. One sign is a message with different values for the same time. The other is
- * values that arrive in bursts, where the first values of all bursts form one curve, the second values another, and so
- * on.
+ * Whether a track's values alone suggest several series. Either one message has two values for the same time, or the
+ * values arrive in bursts such as (10, 90), (11, 91), (12, 92).
  */
 function collides(track: Track): boolean {
   const differs = (one: ReplayedValue, other: ReplayedValue | undefined): boolean =>
@@ -163,7 +162,7 @@ function compareFields(
       timing,
       columns.flatMap(({ path, numbers }) => (numbers && path !== key ? [numbers] : [])),
     )
-    // If the field is the only property, it separates series only if several of its values arrive at the same time.
+    // A field with no other property beside it is just a changing value, unless several of its values arrive at once.
     if (columns.every(({ path }) => path === key) && pattern.timing !== 'simultaneous') return []
     const isState = STATE_NAME.test(key) || distinct.every((text) => SWITCH_WORDS.has(text.toLowerCase()))
     const isSure = decide(pattern, kind, isState)
@@ -171,7 +170,7 @@ function compareFields(
   })
 }
 
-/** Returns undefined for a constant, and for a field whose values rarely repeat. */
+/** Returns the field's kind, or undefined if it cannot name a series because it is constant or rarely repeats. */
 function classify(key: string, all: readonly unknown[], hasTags: boolean): KeyKind | undefined {
   const { size } = new Set(all)
   if (size < 2) return undefined
@@ -194,10 +193,10 @@ function decide(pattern: Pattern, kind: KeyKind, isStateName: boolean): boolean 
   return kind === 'tag' ? timing !== 'successive' : decideText(pattern)
 }
 
-/** Like `decide`, for numeric fields. It returns true only for integers, as a decimal may be a slow measurement. */
+/** Like `decide`, for numeric fields. It is never sure of a decimal, which may be a slowly changing measurement. */
 function decideNumber(pattern: Pattern, kind: KeyKind): boolean | undefined {
   const { timing, isRegular, hasOneRhythm } = pattern
-  // A number that changes irregularly may identify senders only if the messages are irregular too, unlike one sender's.
+  // If messages come at a steady rate but the number jumps at random, it is one sender's data, not a sender's ID.
   const mayBeKey = isRegular || (timing === 'irregular' && !hasOneRhythm)
   return mayBeKey && pattern.separatesValues ? kind === 'integer' && timing === 'simultaneous' : undefined
 }

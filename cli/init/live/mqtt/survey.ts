@@ -1,4 +1,4 @@
-// Analyzes recorded messages before a device field is chosen: decodes the readings, and finds times and quality flags.
+// The first pass over recorded MQTT messages: decodes their readings, and finds their timestamps and quality flags.
 import { isSparkplugTopic } from '#edge-agent/collector/payloads/sparkplug.ts'
 import { matchesFilter } from '#edge-agent/collector/topic.ts'
 import { formatClauses } from '#util/text/shorten.ts'
@@ -14,9 +14,9 @@ import type { Recording } from './record.ts'
 import { type Clock, findClock, groupByPath, type Values } from './roles.ts'
 
 export interface Survey extends Omit<Traffic, 'group' | 'label'> {
-  /** All readings. `readings` omits those without a number, and those whose topic does not match `expanded`. */
+  /** Every decoded reading. The inherited `readings` has only those that contain a number and match `expanded`. */
   readonly all: readonly DecodedReading[]
-  /** The topic's levels. Except in Sparkplug B, a trailing # is expanded to single levels. */
+  /** The levels of the topic filter. `plant/#` becomes, say, `plant/+/heat` to fit the messages (not in Sparkplug). */
   readonly expanded: readonly string[]
   readonly batch: string | undefined
   readonly clock: Clock
@@ -106,7 +106,7 @@ function areUnnamed(paths: ReadonlySet<string>, context: Values): boolean {
   return numeric.length > 0 && numeric.every(isValuePath)
 }
 
-/** Explains why no number was received. `heard` is the number of messages plus the number of problems. */
+/** Returns the error message for a recording without numbers. `heard` is 0 if nothing at all happened on the topic. */
 function explainSilence(topic: string, heard: number): string {
   if (heard > 0) return `no message on ${topic} has a number that a collector can read`
   const quiet = isSparkplugTopic(withoutShare(topic))
