@@ -269,6 +269,18 @@ describe('a model', () => {
   })
 })
 
+it.each([
+  [4, 'v5 was aborted'],
+  [5, 'v5 was aborted; pi-3 may still serve it'],
+])('says after a rollback whether an offline node with version %i has the rejected one', (version, text) => {
+  const status: EdgeModelStatus = {
+    conditions: [aCondition('RolledOut', 'RolledBack')],
+    rollout: { rejection: { version: 5, reason: 'Aborted' } },
+    agents: [{ ...OFFLINE, version }],
+  }
+  expect(showModel(status, { rollout: {}, serving: {} })).toBe(text)
+})
+
 describe('a profile', () => {
   const full = {
     problemNodes: [issue('pi-1', 'DiskFull', { source: 'press' }), OFFLINE],

@@ -93,10 +93,19 @@ export function summarizeModel(
   const nodes = toNodeMatters(status.agents ?? [], AGENT_ADVICE, facts)
   const matters = toMatters('EdgeModel', problems, facts).map((matter) => {
     if (matter.reason === 'AgentsFailing') return nameCause(matter, nodes.filter(isFailure))
+    if (matter.reason === 'RolledBack') return nameLeftBehind(matter, status)
     const absent = nodes.filter(({ reason }) => !OFFLINE_REASONS.includes(reason))
     return matter.reason === 'AgentsNotConnected' ? nameCause(matter, absent) : matter
   })
   return formatAttention([...matters, ...listStepWaits(status, nowMs), ...nodes])
+}
+
+/** A rollback ends without its offline and held nodes, so name those that still have the rejected version. */
+function nameLeftBehind(matter: Matter, { agents = [], rollout }: EdgeModelStatus): Matter {
+  const left = agents.filter(({ version }) => version === rollout?.rejection?.version)
+  if (left.length === 0) return matter
+  const text = `${matter.text}; {node} may still serve it`
+  return { ...matter, text: nameNodes(text, left[0]?.node, left.length, agents.length >= MAX_LISTED) }
 }
 
 /** Lists what the current rollout step is waiting for, so that users see it long before the hub reports a stall. */
