@@ -92,7 +92,7 @@ function adviseOn({ reason, advice }: Problem, agent: Problem): Advice {
 
 const NO_CONNECTED_NODES = info(
   'No node of the step is connected.',
-  "Check these nodes. If they do not return within four minutes, other nodes that match the step's selector replace them, unless the version may have taken them down.",
+  "Check these nodes. After four minutes, other nodes that match the step's selector replace them. If the step is blocked instead, undo the rollout, or hold a lost node if you know that the version did not take it down.",
   SHOW_ROLLOUT,
 )
 

@@ -36,4 +36,7 @@ export function adviseCloudNode(
 }
 
 export const adviseScheduling = (component: 'hub' | 'operator'): string =>
-  `No node accepts the ${component}'s pod. Remove the obstacle that the message names, on the nodes or in the chart's ${component} values.`
+  `No node accepts the ${component}'s pod. Remove the obstacle that the message names, on the nodes or in the chart's ${component} values.` +
+  (component === 'hub'
+    ? ' For an unbound claim, see docs/guides/install.md#if-the-cluster-has-no-storage-class.'
+    : '')
