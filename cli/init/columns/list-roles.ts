@@ -58,7 +58,7 @@ export function explainInput(column: Profile): Explained {
   if (choice === 'number')
     return isInteger
       ? { choice, evidence: 'whole numbers', flag: isListable(column) ? '--category' : '--ignore' }
-      : { choice, evidence: 'numbers with fractions', flag: '--ignore' }
+      : { choice, evidence: column.hasUnlisted ? 'numbers' : 'numbers with fractions', flag: '--ignore' }
   const merged = [...missing.keys()].filter((text) => text.trim() !== '')
   const remark = markers
     ? `, including ${formatCells(markers)}`

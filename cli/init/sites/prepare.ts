@@ -50,7 +50,7 @@ export async function prepareSites(
     proposeForColumns(source, flags, model && readModelPorts(model)),
     fixScales,
     compare,
-    describeSites,
+    (draft) => describeSites(draft, sites),
     ({ dataset }) => applySettings(dataset, flags.given),
   )
   return { proposal: { ...proposal, groups, siteDataset: [...sites.values()][0]?.name ?? name }, entries: [] }
@@ -158,12 +158,13 @@ function findGroups(sites: Sites, { group }: Request): Pick<Proposal, 'groups'> 
   }
 }
 
-function describeSites({ dataset }: Draft): Decision[] {
+function describeSites({ dataset }: Draft, sites: Sites): Decision[] {
+  const remedy = [...sites.values()].every(({ groups }) => groups) ? '' : `: ${WITHHELD}`
   const split = 'A description does not show the order of the rows, so they are held out at random.'
   return [
     set('dataset.columns', [...(dataset.columns ?? []), { name: '*', whenUnknown: 'Missing' }], UNKNOWN),
     ...(dataset.groupBy ? [] : [explain('campaign.evaluation.split', split)]),
-    note('descriptions', `check that no class or input is missing: ${WITHHELD}`),
+    note('descriptions', `check that no class or input is missing${remedy}`),
   ]
 }
 

@@ -57,6 +57,15 @@ it('asks for other descriptions if they withhold the label', async () => {
   await expect(propose(describeSites(), { label: 'ward' })).rejects.toThrow(/fewer than two.*--group none/)
 })
 
+it.each([
+  [{}, true],
+  [{ groupBy: ['patient'], groups: 200 }, false],
+])('claims no fractions, and asks for --group only if a description lacks it: %j', async (dataset, asks) => {
+  const lines = await init(join(dir, `study-${asks}`), { data: describeSites({}, dataset), label: 'sick' })
+  expect(lines.join('\n')).toMatch(/temp +number +--ignore +numbers$/m)
+  expect(lines.some((line) => line.includes('ask for descriptions with --group'))).toBe(asks)
+})
+
 it('needs no values of the label for anomalies', async () => {
   expect((await propose(describeSites(), { label: 'ward', task: 'anomalies' }))?.task).toBe('anomalies')
 })
