@@ -139,7 +139,7 @@ async function trainDigits(cluster: Cluster, version: number): Promise<void> {
 async function listVersions(cluster: Cluster): Promise<string[]> {
   const list = async (ref: Ref): Promise<string[]> => {
     const { versions = [] } = (await getModel(cluster, ref))?.status ?? {}
-    return versions.map(({ version, digest }) => `${ref.name} ${version} ${digest}`)
+    return versions.map(({ version, digest }) => `${ref.namespace}/${ref.name} ${version} ${digest}`)
   }
   return [...(await list(DIGITS)), ...(await list(TREES)), ...(await list(STAGED))]
 }

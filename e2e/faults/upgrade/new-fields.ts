@@ -19,6 +19,8 @@ export const EXPECTED_OBSTACLES: readonly string[] = ['FederatedRound trees spec
 export const OLDER_VERSION = '0.4.0'
 export const EXPECTED_OLDER_OBSTACLES = [
   ...EXPECTED_OBSTACLES,
+  // The model with the open rollout has the same name as the trained one, in another namespace.
+  'EdgeModel digits status.conditions[].reason: NameConflict',
   'EdgeModel trees status.versions[].parentDigest: a version has trees',
   'FederatedRound trees spec.trainer.type: Trees',
   'FederatedRound trees spec.trainer.trees',
