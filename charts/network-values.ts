@@ -136,7 +136,9 @@ export const Twins = z
     enabled: z
       .boolean()
       .default(true)
-      .describe('If true, the hub serves it behind the ClusterIP Service tributary-twins, port 8444.'),
+      .describe(
+        'If true, the hub serves the twins API behind the ClusterIP Service tributary-twins, port 8444.',
+      ),
     limits: TwinsLimits,
   })
   .prefault({})
@@ -150,7 +152,7 @@ export const Api = z
       .boolean()
       .default(true)
       .describe(
-        "If true, the operator serves and registers it. The API server must reach the operator's pods on port 10250.",
+        "If true, the operator serves and registers the API for pushes, pulls and node lists. The API server must reach the operator's pods on port 10250.",
       ),
   })
   .prefault({})

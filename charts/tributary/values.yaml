@@ -99,14 +99,14 @@ operator:
 # The aggregated API behind `kubectl tributary push`, `pull` and `versions`, and the dashboard's lists of
 # nodes.
 api:
-  # If true, the operator serves and registers it. The API server must reach the operator's pods on port
-  # 10250.
+  # If true, the operator serves and registers the API for pushes, pulls and node lists. The API server must
+  # reach the operator's pods on port 10250.
   enabled: true
 
 # The twins API, from which applications read the devices' latest predictions. Callers need the ClusterRole
 # tributary-twins-reader.
 twins:
-  # If true, the hub serves it behind the ClusterIP Service tributary-twins, port 8444.
+  # If true, the hub serves the twins API behind the ClusterIP Service tributary-twins, port 8444.
   enabled: true
   # Limits of the twins API. A request beyond them gets status 429.
   limits:

@@ -2389,8 +2389,8 @@ export interface CampaignPlan {
     | EvaluatorsPlan
     | undefined;
   /**
-   * A round that has its quorum stops waiting for a node this long after the node's last contact. Absent: wait until
-   * the deadline. A change applies to the open round. A zone's plan has this field only once the whole round can close.
+   * Once a round has its quorum, it stops waiting for a node that has been silent this long. Absent: wait until the
+   * deadline. A change applies at once. The hub passes it to a zone only when the whole round has enough updates.
    */
   offlineSeconds?: number | undefined;
 }
@@ -2744,7 +2744,7 @@ export interface CampaignState {
   supportsStoredClassWeights?: boolean | undefined;
 }
 
-/** The disconnected nodes that the open round waits for, in the survey, for updates, for a group or for evaluations. */
+/** The disconnected nodes that the open round is waiting for, in any of its phases. */
 export interface DisconnectedNodes {
   /** the first 20 by name */
   nodes: string[];
