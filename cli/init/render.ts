@@ -43,7 +43,7 @@ function selectNodes({ siteDataset, rows }: Proposal): object {
   return { includeSites: true, nodeSelector: { matchExpressions } }
 }
 
-/** Returns the comments of one part. If `place` is `datasets.0.`, `dataset.time` gets the key `datasets.0.time`. */
+/** Returns the comments of `part`, keyed by their path in its manifest: `dataset.time` becomes `datasets.0.time`. */
 function listComments({ comments }: Draft, part: keyof Parts, place = ''): Record<string, string> {
   const own = [...comments].filter(([path]) => path.startsWith(`${part}.`))
   return Object.fromEntries(own.map(([path, text]) => [place + path.slice(part.length + 1), text]))

@@ -34,7 +34,7 @@ export interface ColumnChoice extends InputChoice {
   readonly ignored: readonly Profile[]
 }
 
-/** The index, in the result of `listChoices`, of the column set that allows `groupBy` columns as inputs. */
+/** `listChoices(…)[WITH_GROUPS]` is the last resort for the inputs. It includes the categories in `groupBy`. */
 const WITH_GROUPS = 3
 
 export function chooseInputs(columns: readonly Profile[], request: InputRequest): InputChoice {
@@ -131,7 +131,7 @@ function orderRows(
     )
   if (!isSeries) return findPlain()
   if (target.task === 'forecast' || !needsWindow) return findOrder(others, { ...request, isSeries })
-  // Decide whether to hold out whole subjects, such as patients, as if there were no window: it makes no difference.
+  // A window does not change whether whole subjects, such as patients, are held out, so decide that without one.
   const {
     holdsOutGroups = false,
     omitted,

@@ -6,7 +6,7 @@ import { listNames, type RowProfile } from './profile.ts'
 import { findSubjects } from './subjects.ts'
 import type { TargetFlags } from './target.ts'
 
-/** Checks the `groups` columns and, unless the user chose them, also the column that most likely identifies people. */
+/** Without `--group` or `groupBy`, `groups` is only a guess, so the likeliest person ID column is counted too. */
 export function findLargestGroup(
   columns: readonly RowProfile[],
   groups: readonly RowProfile[],

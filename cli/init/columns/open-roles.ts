@@ -26,7 +26,7 @@ interface Doubt {
 
 /** Ask only about columns that explain at least 10 % of the label's variance, which is about 5 % of the RMSE. */
 const MIN_SHARE = 0.1
-/** Integers may be category codes, like postal codes, if at least a third of their effect on the label is unordered. */
+/** Integers may be codes, like postal codes, if a smooth curve misses a third or more of their effect on the label. */
 const MIN_UNORDERED = 1 / 3
 /** Integers are a quantity, not category codes, if a straight line explains over 40 % of their effect on the label. */
 const MAX_TREND = 0.4

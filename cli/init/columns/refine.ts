@@ -20,7 +20,7 @@ const MIN_STEPS = 4
 const REGULAR = { share: 0.8, jitterParts: 10, lost: 4 }
 /** This quantile of the steps estimates a counter's increment. It is low because lost messages make steps larger. */
 const UNIT_QUANTILE = 0.25
-/** Integers that never repeat suggest row numbers only if chance alone would have produced at least 10 repeats. */
+/** A few random integers often all differ. Suspect row numbers only if random ones would have repeated 10 times. */
 const MIN_EXPECTED_REPEATS = 10
 /** Shuffled row numbers must cover at least half of their range, such as 500 of the numbers from 1 to 1000. */
 const MIN_FILLED = 0.5
@@ -52,9 +52,9 @@ export function refineColumns(
   )
   const people = findPeople(open, others)
   const { devices, series } = findDevices(others, keys, order)
-  // An integer that is constant per group, such as a unit number, may be a device's address. Assume that only if
-  // `groupBy` is set, since guessed devices are too uncertain. Held-out groups are usually people, whose constants
-  // (a patient's weight) are useful inputs.
+  // An integer that never changes for a device may be its address, such as Modbus unit 7, which is a useless input. Do
+  // not assume that without `groupBy`, because the devices are then only guessed. Nor if groups are held out: those are
+  // usually people, and a patient's constant weight is a useful input.
   const mayBeAddress = ({ isNumeric, isInteger }: Profile): boolean =>
     !isNumeric || (isInteger && keys.length > 0 && !order.holdsOutGroups)
   const findKind = (column: RowProfile): Profile['kind'] | undefined => {
@@ -160,7 +160,7 @@ function countsUp(column: RowProfile, series: readonly Series[]): boolean {
   return long.length > 0 && long.every(risesEvenly) && !restartsLater(all, series)
 }
 
-/** Whether the values rise in equal steps. The usual step is rounded, because a row may average several messages. */
+/** Whether the values rise in roughly equal steps. They may be fractions, as a row may average several messages. */
 function risesEvenly(values: readonly number[]): boolean {
   const steps = listSteps(values)
   const usual = Math.round(getQuantile(steps, UNIT_QUANTILE))

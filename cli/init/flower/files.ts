@@ -15,7 +15,7 @@ const PACKAGE = 'tributary_fl'
 /** The app goes into an image. Anything larger has data or results in its directory. */
 const MAX_APP_MIB = 256
 
-/** Reads the app's files and the tributary_fl package, so that nodes get the same version of it as the dry run. */
+/** Reads the app's files, and adds the tributary_fl package so that nodes run the version that the dry run tested. */
 export function readCode(app: string, files: AppFiles['copied']): Entry[] {
   if (sumBy(files, ({ size }) => size) > MAX_APP_MIB * 2 ** 20) {
     const largest = files.toSorted((a, b) => b.size - a.size).map(({ path }) => path)

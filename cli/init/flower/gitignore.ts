@@ -29,7 +29,7 @@ export function readOuterGitignores(dir: string): Gitignore[] {
 export function matchEntries(dir: string, files: readonly Gitignore[]) {
   const matchers = files.map((file) => {
     const parents = relative(file.dir, dir).split('/').filter(Boolean)
-    // `dir` itself is included, even if this .gitignore excludes it or a parent: a nearer one may have overridden that.
+    // Cancel any pattern that excludes `dir` or a parent of it: a nearer .gitignore may have included them again.
     const entered = parents.map((_, index) => `!/${'*/'.repeat(index + 1)}`)
     const rules = ignore({ ignorecase: false, allowRelativePaths: true }).add(file.patterns).add(entered)
     return (name: string) => rules.test(join(...parents, name))

@@ -14,8 +14,8 @@ export function describeBuiltIn(draft: Draft, target: Target): Decision[] {
 }
 
 /**
- * Gives a forecast's label the same fixed scale as an input and as the output. The untrained model then predicts "no
- * change". With `Standard` scaling, the two scales would differ slightly.
+ * In a forecast, the label is both an input and the output. Gives both the same fixed scale, so that the untrained
+ * model predicts "no change". With `Standard` scaling, the two scales would differ slightly.
  */
 function shareLabelScale({ model, rows }: Draft, { task, label, output }: Target): Decision[] {
   if (task !== 'forecast' || !label || !output.scale) return []

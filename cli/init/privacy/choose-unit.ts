@@ -9,12 +9,12 @@ import { type Remark, warn } from '../decisions.ts'
 import { findIdentifiers, type Identifier, staysEqual } from './identifiers.ts'
 
 /**
- * Tells people from larger units: a patient has at most about 8 stays on average, but a ward has more patients. The
- * limit is 16 if the outer unit has attributes such as an age. Too high a limit is safe, because protecting a whole
- * ward also protects its patients.
+ * Tells a person from a group of people. An ID that covers up to 8 inner IDs on average may be a patient with stays.
+ * One that covers more may be a ward with patients. IDs with attributes, such as an age, may cover 16. Too high a limit
+ * is safe, because protecting a whole ward also protects its patients.
  */
 const MAX_INNER_UNITS = { bare: 8, described: 16 }
-/** Patients must average at least 1.15 stays. A column with fewer may be a birth date that a few people share. */
+/** Tells patients with several stays (1.15 or more on average) from birth dates that a few people happen to share. */
 const MIN_INNER_UNITS = 1.15
 /** Limits the work, because every pair of candidates is compared. */
 const MAX_CANDIDATES = 32
@@ -131,7 +131,7 @@ function warnOfSkipped(column: RowProfile): Remark[] {
   return count > 0 ? [warn(column.name, evidence)] : []
 }
 
-/** Checks the user's groups, and warns if one person's rows span several. Lists obvious ID columns in `omitted`. */
+/** Warns if the user's `groups` split a person's rows, as `--group stay` does. Returns ID columns in `omitted`. */
 export function checkUnit(
   columns: readonly RowProfile[],
   request: UnitRequest,

@@ -37,21 +37,21 @@ const MAX_COMPARED = { columns: 64, rows: 2000 }
 /** A patient's age may differ between 1 % of the compared rows and still count as constant, to allow for typos. */
 const MAX_EXCEPTIONS = 0.01
 /**
- * In an ID column, at least this share of the values occur in several rows: 1 % if they look like IDs (`isCode`),
- * and otherwise 15 %, because measurements also repeat by chance.
+ * The share of a column's values that must occur in several rows for it to count as an ID column. 1 % suffices if the
+ * values look like IDs (`isCode`). Other columns need 15 %, because measurements also repeat by chance.
  */
 const MIN_REPEATED = { code: 0.01, other: 0.15 }
 /** A column whose values occur on several nodes needs 30 distinct values per node to be an ID, not a category. */
 const MIN_SHARED_UNITS = 30
-/** A column may be constant per ID by luck. It is an attribute only if chance predicts at least 10 mismatches. */
+/** The evidence that `variesFreely` requires. A rare flag, almost always 0, is constant for most IDs by mere luck. */
 const MIN_AGREEMENTS = 10
 /** Numbers with this many digits look like IDs. Weights in grams and postal codes have fewer. */
 const MIN_CODE_DIGITS = 6
 /** Numbers look like consecutive IDs if 90 % of the gaps between them are the smallest gap, as in 101, 102, 103…. */
 const MIN_DENSE_SHARE = 0.9
-/** Numbers like 17, 18, 950, 2310 rarely repeat by chance: their median gap is at least 10 times the smallest. */
+/** Widely scattered numbers (17, 18, 950, 2310) rarely repeat by chance. Their median gap is 10+ times the smallest. */
 const MIN_SPARSE_RATIO = 10
-/** The integers from 0 to 100 may be percentages, so a numbering needs more values than that to be surely an ID. */
+/** A column with 0, 1, 2… 100 may hold percentages. One that continues beyond 100 is more likely to hold IDs. */
 const MAX_SCALE_VALUES = 101
 const COMPACT_DATE = /^(?:19|20)\d\d(?:0[1-9]|1[0-2])[0-3]\d$/
 
@@ -159,8 +159,8 @@ export function staysEqual({ cells, missing }: RowProfile, repeats: readonly Rep
 }
 
 /**
- * Tells a real attribute, like a patient's sex, from a binned copy of the supposed ID, like the age group of an age.
- * With the rows sorted by ID, a real attribute goes back and forth (F, M, F), but a bin never returns.
+ * Whether a column that is constant per ID shows that the ID is real. Sex does: sorted by patient, it goes back and
+ * forth (F, M, F). Age group does not: sorted by age, it never returns to a value, so age is not taken for an ID.
  */
 function variesFreely(
   { cells, missing }: RowProfile,

@@ -57,8 +57,8 @@ function checkCoverable({ task, model, dataset }: Draft, choice: ModelChoice): v
 }
 
 /**
- * Keeps the manifest from revealing which columns have missing cells. Setting the columns again drops the YAML comments
- * that count those cells. With a built-in model, all columns get a fill value, which also covers unknown categories.
+ * Keeps the manifest from revealing which columns have missing cells. It drops the columns' YAML comments, which count
+ * those cells. With a built-in model, it also gives every column a fill value for missing cells and unknown categories.
  */
 function hideGaps({ model: { inputs = [] } }: Draft, choice: ModelChoice): Decision[] {
   const fill = (column: ColumnFields): ColumnFields => (choice === 'file' ? column : withFillValue(column))

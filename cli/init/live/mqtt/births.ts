@@ -52,7 +52,7 @@ export class BirthTracker {
   }
 }
 
-/** If the topic filter names one edge node, returns its topic for rebirth requests. It may be silent until asked. */
+/** Returns the rebirth topic of the edge node that `filter` names, if any. That node may send nothing until asked. */
 export function findNamedNode(filter: string): string | undefined {
   const [, group, node] = /^spBv1\.0\/([^/+#]+)\/[^/]+\/([^/+#]+)/.exec(filter) ?? []
   return group === undefined || node === undefined ? undefined : toRebirthTopic({ group, node })

@@ -125,7 +125,7 @@ function sharesFields(key: Key, { readings, paths }: Traffic, propertyLevel = -1
   return 2 * [...owners.values()].filter(({ size }) => size > 1).length >= owners.size
 }
 
-/** Whether Influx measurements name quantities, not machines, as `heat,host=a` and `heat,host=b` show for `heat`. */
+/** Whether Influx measurement names are quantities, not machines. `heat,host=a` and `heat,host=b` suggest so. */
 function areMeasurementsKinds({ context }: Traffic): boolean {
   return [...context].some(([path, all]) => {
     const lines = path.startsWith('tags.') ? all.filter(({ reading }) => isInflux(reading.entry)) : []
@@ -134,7 +134,7 @@ function areMeasurementsKinds({ context }: Traffic): boolean {
   })
 }
 
-/** Whether the field says what was measured, like `NodeId` in OPC UA, or `tag` in `{tag: "wear"}` for label wear. */
+/** Whether the field's value names what was measured, like OPC UA's `NodeId`, or `tag` in `{tag: "wear", value: 3}`. */
 export function namesQuantities(path: string, context: Values, label: string | undefined): boolean {
   if (path === 'NodeId' && context.has('Value.Value')) return true
   return (

@@ -74,7 +74,7 @@ export function proposeFields(
   const total = new Set(observations.map(({ reading }) => reading)).size
   const pauses = usable.map(({ all }) => listPauses(all))
   const intervals = pauses.map((own) => getQuantile(own))
-  // Estimate how often a device reports. Sparkplug B sends a field only when it changes, so time its whole messages.
+  // Estimate how often a device reports. Sparkplug B omits unchanged fields, so use the pauses between its messages.
   const usual = isLasting(observations) ? listPauses(observations) : intervals.filter(Number.isFinite)
   const usualSeconds = Math.round(getQuantile(usual) / 1000)
   // One rare field, such as a firmware version, is no reason for steps.

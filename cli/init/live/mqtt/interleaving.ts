@@ -39,15 +39,15 @@ const MIN_REPEATS = 3
 const SURE_REPEATS = 10
 /** The share of readings that must fit a pattern. The rest allows for lost and delayed messages. */
 const NEARLY_ALL = 0.8
-/** If messages arrive over this many times as often as their timestamps advance, the arrival times are used instead. */
+/** Use arrival times if the timestamps are over 4 times too coarse, such as whole seconds for 10 messages a second. */
 const COARSER = 4
 /** Pauses are steady if they differ by less than this factor. A skipped reading would double a pause. */
 const STEADY = 1.5
 /** The field counts as changing often if it changes in this share of the readings. */
 const OFTEN = 0.25
 /**
- * Keeps a radio channel from being taken for a machine only because each channel has its own fixed frequency. Such
- * fixed values suggest separate machines only if at least this share of the varying measurements depend on the field.
+ * One machine that hops between radio channels can look like several, because `frequency` depends on `channel`. So a
+ * value that is fixed per text is evidence only if a quarter of all changing measurements depend on the field.
  */
 const MANY = 0.25
 
@@ -110,7 +110,10 @@ export function judgeField(
 const isSteady = (pauses: readonly number[], usual = pauses): boolean =>
   getQuantile(pauses, NEARLY_ALL) < STEADY * getQuantile(usual, 1 - NEARLY_ALL)
 
-/** Detects a steady rate. `common` and `second` are the indexes of the readings with the two most frequent texts. */
+/**
+ * Detects parallel senders: line a keeps its steady rate even when line b reports in between. `common` lists the
+ * positions in `times` of the most frequent text (a), and `second` those of the next most frequent (b).
+ */
 function findRhythm(
   common: readonly number[],
   second: readonly number[],

@@ -159,7 +159,7 @@ function selectProperties(
   ignore: readonly string[],
 ): (path: string, level: string | undefined) => boolean {
   const keys = new Set([device, ...[...splits.values()].flat()])
-  // Fields that hold a device, series or quality get no column, unless `--ignore` names them: it needs the column.
+  // Device, series and quality fields normally get no column. Keep any that `--ignore` names, so that it finds them.
   const ignored = [...keys, ...quality.paths].filter((path) =>
     ignore.some((text) => namesPath(text, path ?? '')),
   )
@@ -180,7 +180,7 @@ function checkFields(
     throw new Error(`--label ${label}: init has not heard it; ${formatRemarks([unborn], 'warning').join()}`)
 }
 
-/** Lists the label and the numeric inputs for a warning if either got no values at all, as when the machine is off. */
+/** Names the label if it has no good value, and the numeric inputs if none has one, as when a machine is off. */
 function listStarved(
   fields: ProposedSensor['fields'],
   values: readonly ReplayedValue[],
@@ -289,7 +289,7 @@ function replay(
     intake.closeDueSteps(Infinity)
     return intake.skipped
   })
-  // Unknown Sparkplug aliases are no loss: a real collector would ask for their names. `surveyMessages` reports them.
+  // Do not count unknown Sparkplug aliases as skipped, because a real collector would request the metrics' names.
   return { rows, values, skipped: sumSkipped(skipped.map(({ unknownAlias: _early, ...others }) => others)) }
 }
 

@@ -43,7 +43,7 @@ const SHORT_NAME = /^qv?$/i
 const VALUE_PATH = new RegExp(`^(.*\\.|)(?:${VALUE_KEYS.join('|')})(?:\\.Body)?(?:\\.\\d+)?$`)
 /** Fields that identify a message as OPC UA, because only its DataValue and DataSetMessage have them. */
 const UA_FIELD = /(?:^|\.)(?:(?:Source|Server)Timestamp|DataSetWriter(?:Id|Name))$/
-/** The lowest good OPC UA status code above 0. Lower bits are valid only if this bit is set. */
+/** The lowest good OPC UA status code after 0. A `Status` from 1 to 1023 therefore does not come from OPC UA. */
 const UA_DETAIL = 0x400
 /** The limits of a sensor's `quality.good`: the number of flags, and the length of each. */
 const MAX_GOOD = { flags: 16, length: 64 }
@@ -77,7 +77,7 @@ export function findQuality(
     [...context.keys()].some((path) => UA_FIELD.test(path)) ||
     context.get('MessageType')?.[0]?.value === 'ua-data'
   const isAssumed = !chosen && isUa && !excluded.some((name) => UA_STATUS.test(name ?? ''))
-  // The sensor may name either field. Choose `Status` if `StatusCode` has another meaning in these messages.
+  // Both names make the collector check OPC UA's status. Avoid `StatusCode` if the messages use it for something else.
   const field = candidates.some(({ name }) => name === 'StatusCode') ? 'Status' : 'StatusCode'
   const listPaths = (all: readonly Candidate[]): string[] =>
     all.flatMap((each) => each.places.map(({ path }) => path))
@@ -114,7 +114,7 @@ function judge(name: string, places: readonly Place[]): Candidate {
   const { good, others, areKnown } = rate(name, [...new Set(texts)], isBesideValue)
   const isOther = new Set(others)
   const bad = texts.filter((text) => isOther.has(text)).length
-  // The collector takes any object for a bad flag. So if a good status is an object, such as `{Code: 0}`, read `Code`.
+  // The collector treats every object as a bad flag, even the good `Status: {Code: 0}`. So point it at `Status.Code`.
   const isInside =
     UA_STATUS.test(name) &&
     ((part !== undefined && good.length > 0) || places.some((place) => place.texts.includes('')))

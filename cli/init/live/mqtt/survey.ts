@@ -16,7 +16,7 @@ import { type Clock, findClock, groupByPath, type Values } from './roles.ts'
 export interface Survey extends Omit<Traffic, 'group' | 'label'> {
   /** Every decoded reading. The inherited `readings` has only those that contain a number and match `expanded`. */
   readonly all: readonly DecodedReading[]
-  /** The levels of the topic filter. `plant/#` becomes, say, `plant/+/heat` to fit the messages (not in Sparkplug). */
+  /** The topic filter, split at `/`. Except in Sparkplug, `#` is expanded: `plant/#` may become `plant/+/heat`. */
   readonly expanded: readonly string[]
   readonly batch: string | undefined
   readonly clock: Clock
