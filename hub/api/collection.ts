@@ -77,7 +77,7 @@ class CollectorStream implements Listener<CollectorReport> {
   }
 
   receive(message: CollectorReport): Promise<void> {
-    // On `unauthenticated`, the collector asks FindProfile whether its profile is gone, and then stops.
+    // The code `unauthenticated` makes the collector call FindProfile, learn that its profile is gone, and stop.
     if (this.#isOrphaned)
       throw new RequestError('unauthenticated', 'ProfileGone', 'the DeviceProfile no longer exists')
     if (!message.twins) this.#report(message)

@@ -1,4 +1,4 @@
-// A collector whose node has missed the deletion of its pod, with a real hub and broker.
+// Tests a collector that keeps running because its node missed the deletion of its pod. Uses a real hub and broker.
 import { once } from 'node:events'
 import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -49,7 +49,7 @@ export interface AgentView {
   readonly isUnseen?: boolean
   /** When a disconnected agent was last seen. Undefined if the agent has never been seen. */
   readonly silentSinceMs?: number | undefined
-  /** The candidate version, once the agent has shown that it arrived, such as by answering a ping. */
+  /** The candidate version, once it is known to have reached the agent; see `#confirmReceipt` in distribution.ts. */
   readonly receivedVersion?: number | undefined
   /** The last version that the agent has reported as faulty to this process. */
   readonly lastFailedVersion?: number | undefined

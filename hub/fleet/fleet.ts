@@ -120,7 +120,7 @@ export class Fleet {
     }
   }
 
-  /** Sets the node's `receivedVersion` for each of its models: the version in `candidates`, or else undefined. */
+  /** Records which candidate versions have reached the node, and clears that record for the node's other models. */
   setReceived(node: string, candidates: readonly Desired[]): void {
     for (const model of this.#getModels(node)) {
       const found = candidates.find(({ namespace, name }) => isNamed(model, namespace, name))

@@ -114,8 +114,8 @@ export class Decider {
     const earlier = restorePrevious(outdated, stable, previous)
     const { rollout } = this.#model.plan
     const wanted = rollout && this.#getRules(rollout).spec
-    // If the backup has version 3 as stable and the fleet is now on 2, should 3 roll out again? Only if no other
-    // rollout has started since the backup. We can assume that only if the spec has a pin or a pause.
+    // Suppose the backup has version 3 as stable, but the fleet is now on 2. Version 3 may roll out again only if no
+    // other rollout has started since the backup. A pin or a pause in the spec is our only evidence of that.
     const mayReturn = outdated && (wanted?.pin !== undefined || wanted?.paused)
     const displaced = mayReturn ? listDisplaced(outdated, stable) : undefined
     const progress = { stable, refused: refusals, previous: earlier, displaced, handled, attempt }

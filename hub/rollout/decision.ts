@@ -91,7 +91,7 @@ function listReachable(
   const isReachable = (node: FleetNode): boolean => {
     // An agent accepts a downgrade only to the stable version, which is re-signed for that purpose.
     if (getInstalledVersion(node) > (candidate?.version ?? 0)) return false
-    // If the candidate may wait for hours, such as for a window, first take the node off its rejected version.
+    // Roll the node back first, so that it does not serve a rejected version while the candidate waits for a window.
     const canRollBack = node.lastFailedVersion !== progress.stable
     if (mayWait && canRollBack && isRolledBack(progress, getInstalledVersion(node))) return false
     if (node.wasNotified) return true

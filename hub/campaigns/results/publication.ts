@@ -49,7 +49,7 @@ export function buildPublication(campaign: Campaign, number: number, published: 
   }
 }
 
-/** Returns undefined unless the campaign stores class weights. */
+/** Returns the round's measured class weights: [] if it has none, and undefined if the campaign stores none. */
 export function findMeasuredWeights(
   plan: Campaign['plan'],
   { summary }: FinishedRound,

@@ -31,7 +31,7 @@ export function checkEnough(campaign: Campaign, nowMs: number): void {
   const unmergeable = campaign.strategy.precondition(accepted.size) !== undefined
   const delivered = { ...facts, accepted, unmergeable }
   if (decideRound(delivered, nowMs).act !== 'commit') return
-  // Notify the zones only if that ends a wait for a slow or offline node. Otherwise they deliver without being told.
+  // Notify the zones only to cut short a wait for a slow or offline node. Once all nodes finish, they deliver anyway.
   if (!cutsOff(round) && !listPending(delivered).some((node) => isOffline(facts, node, nowMs))) return
   attemptsWithEnough.add(round.attempt)
   campaign.changed()

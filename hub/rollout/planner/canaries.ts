@@ -5,13 +5,13 @@
 //   went offline at another or an unknown time            replaced
 //   held                                                  replaced
 //
-// A step of three nodes replaces at most three offline canaries. Without a limit, a version that crashes nodes slowly
-// would spread through the fleet, and so would one that offline canaries have downloaded and still switch to.
+// A step of three nodes replaces at most three offline canaries. Without a limit, a bad version could spread through
+// the fleet: it may crash nodes slowly, and a replaced canary that has downloaded it may still switch to it offline.
 import type { Candidate, Risk } from './progress.ts'
 import { getInstalledVersion, hasFailed, type FleetNode } from './step-nodes.ts'
 import type { PlannerInput } from './types.ts'
 
-/** For this long after a switch, a disconnect is blamed on the version: the step's soak time, within these bounds. */
+/** A disconnect soon after a switch is blamed on the version. "Soon" is the step's soak time, within these bounds. */
 const MIN_PROBATION_MS = 60_000
 const MAX_PROBATION_MS = 600_000
 
@@ -26,7 +26,7 @@ export interface Canaries {
   readonly risks: NonNullable<Candidate['risks']>
   /** Offline nodes that the version may have taken down. */
   readonly lost: readonly FleetNode[]
-  /** Whether so many canaries are offline that the version is suspected of taking all of them down. */
+  /** Whether so many canaries have gone offline that the version is suspected of causing all their disconnects. */
   readonly isDwindling: boolean
   /** Offline nodes that left before they switched, and that the version is not suspected of taking down. */
   readonly unswitched: readonly FleetNode[]
@@ -97,7 +97,7 @@ function assessRisk(
   return assessWait(context, candidate, node) ?? (before || hasReceived ? 'High' : undefined)
 }
 
-/** Rates a node that has not switched yet. Undefined unless it has prepared the version or has a problem with it. */
+/** Like `assessRisk`, for a node that has prepared the version or reports a problem with it, and has not switched. */
 function assessWait(
   { spec, isWindowAhead = false }: Context,
   { version, step }: Candidate,
@@ -115,7 +115,7 @@ function isForgotten({ spec }: Context, version: number, node: FleetNode, risk: 
   // A pause withdraws the version only from nodes that have not received it yet. The others stay canaries, because the
   // version may have just crashed them although they still look connected.
   if (node.isConnected) return node.isHeld || (spec.paused && node.receivedVersion !== version)
-  // The version never arrived if the node went silent before we sent it. We know that time only if the hub has not
-  // restarted since, so after a restart the node stays a canary.
+  // A node that went silent before we sent the version never got it. A hub restart loses the time of sending, so the
+  // node then stays a canary.
   return risk === undefined && node.lastReportMs < (node.notifiedMs ?? 0)
 }

@@ -51,13 +51,13 @@ export function planIdle(input: PlannerInput, progress: Progress): Plan {
   return { ...base, reason: getIdleReason(behind, stable, isServed), message: count }
 }
 
-/** Whether nodes still have to roll back. Once one node has done so, offline and held nodes are not waited for. */
+/** Whether the rollback is in progress. Offline and held nodes delay its end only while no node has rolled back. */
 function isRollingBack(
   { nodes, nowMs }: PlannerInput,
   stranded: readonly FleetNode[],
   { stable, sinceMs }: { stable: number; sinceMs: number },
 ): boolean {
-  // Limit the wait for reconnecting nodes, or each hub restart would turn RolledBack into RollingBack again.
+  // After a hub restart, all nodes are reconnecting. That must not turn an old RolledBack into RollingBack again.
   const isRecent = nowMs - sinceMs < RECONNECT_GRACE_MS
   if (stranded.some((node) => !node.isHeld && (node.isConnected || (node.isExpected && isRecent))))
     return true

@@ -121,7 +121,7 @@ export function listDisplaced(progress: Progress, stable: number): number[] | un
   return above.length > 0 ? above.slice(-MAX_PREVIOUS) : undefined
 }
 
-/** When another version starts to roll out, forgets the displaced ones, so that its failure cannot bring them back. */
+/** Forgets the displaced versions once another rollout starts, so that they do not roll out again if it fails. */
 export function dropDisplaced(progress: Progress): Progress {
   const { candidate, displaced } = progress
   if (!candidate || !displaced) return progress

@@ -14,8 +14,8 @@ type Context = Pick<PlannerInput, 'spec' | 'nowMs' | 'startedMs'>
 const CHECKPOINTS = 10
 const MIN_CHECKPOINT_MS = 60_000
 /**
- * A step may soak twice without using up its deadline: once for its canaries and once for their replacements. The limit
- * makes a step stall eventually if its agents keep restarting, which restarts the soak.
+ * Soaking does not count toward the deadline, up to twice the soak time: for the canaries and for their replacements.
+ * Without a limit, agents that keep restarting would restart the soak forever, and no stall would be reported.
  */
 const FREE_SOAKS = 2
 

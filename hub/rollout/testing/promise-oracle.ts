@@ -15,7 +15,7 @@ export class PromiseOracle {
   #served = [1]
   /** Versions that a rollback has skipped. They may roll out only if the user pins or retries them. */
   readonly #barred = new Set<number>()
-  /** Versions that the user has just pinned or retried. Only these may stop being rejected. */
+  /** Versions that the user has just pinned or retried. No other version may leave the list of rejected versions. */
   readonly #pardoned = new Set<number>()
   #step = { uptimeMs: 0, isOrdered: false, stalledMs: 0, soakingMs: 0, measuringMs: 0 }
 

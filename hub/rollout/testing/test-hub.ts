@@ -24,7 +24,7 @@ const PLAN = validateModelPlan(
   }),
 )
 
-/** Simulates a hub restart. As with agents.json, only each agent's last change of state survives it. */
+/** Simulates a hub restart. Like agents.json, it keeps only the last report that changed each agent's state. */
 class RestartableAgents extends AgentStates {
   readonly #saved = new Map<string, AgentView['record']>()
   #unseen = new Set<string>()
