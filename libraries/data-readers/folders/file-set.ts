@@ -285,7 +285,10 @@ export class FileSet implements SampleSet {
     return splitFiles(this.#withSplitGroups(files), { ...split, kind }, await this.#store.loadTrained())
   }
 
-  /** Returns each file's person, if the site counts people. A group of files is one person, as is an ungrouped set. */
+  /**
+   * Returns each file's person id, if the site counts people. Each group of files is one person. Without groups, all
+   * files belong to one person.
+   */
   #getPeople(groups: Float64Array | undefined, count: number): Float64Array | undefined {
     return this.#configuration.person && (groups ?? new Float64Array(count))
   }

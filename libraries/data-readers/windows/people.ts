@@ -14,7 +14,7 @@ export interface GroupIds {
   readonly personIds?: Float64Array | undefined
 }
 
-/** Adds the `person` columns to `groupBy`: [ward] becomes [ward, patient]. Callers rely on their coming last. */
+/** Appends the `person` columns to `groupBy`: [ward] becomes [ward, patient]. Callers rely on this order. */
 export function withPersonGroups<Given extends Settings>(settings: Given): Given {
   const { groupBy = [], person } = settings
   return person ? { ...settings, groupBy: [...new Set([...groupBy, ...person])] } : settings
@@ -31,7 +31,7 @@ export function identifyPeople({ settings }: RawTable): Float64Array | undefined
   return hashGroupIds(groupNumbers.listGroupCells(groupBy).map(toPerson))
 }
 
-/** Returns the groups by which to order samples. Single-row samples ignore `person`, which must not change a split. */
+/** Returns the groups that decide the samples' order. Without windows, naming a `person` must not change that order. */
 export function getOrderingGroups(
   groups: Uint32Array | undefined,
   {

@@ -95,7 +95,7 @@ async function checkKept(source: DataSource, raw: RawTable, settings: SeriesSett
   checkFiltered(countKept(raw), raw.table.skipped, minimum)
   if (!settings.person || minimum === undefined) return
   const { kept, filtered } = await countFilteredPeople(source, settings)
-  // Dropped rows may have no person id. They must still count as one person, or the minimum would not apply.
+  // Count dropped rows that have no person id as one person, because a count of 0 would pass the check.
   checkFiltered(kept, { filtered: filtered || Math.sign(raw.table.skipped?.filtered ?? 0) }, minimum)
 }
 

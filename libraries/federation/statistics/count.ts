@@ -28,7 +28,7 @@ interface Values {
 }
 
 interface Floors {
-  /** The minimum number of rows, raised if a carried-forward reading fills several rows; see held-floor.ts. */
+  /** The minimum number of rows. It is higher if rows repeat the same sensor reading; see held-floor.ts. */
   readonly rows: number
   readonly people: number
 }

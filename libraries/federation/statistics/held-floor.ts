@@ -1,5 +1,5 @@
-// A privacy minimum (a floor) of 10 samples protects nobody if all 10 come from one person, or repeat one sensor
-// reading that was carried forward. This file raises the minimum to make up for such repeats.
+// A minimum count (`floor`) of 10 samples protects nobody if all 10 come from one person, or repeat one sensor reading
+// that was carried forward. This file raises the minimum count to make up for such repeats.
 import { sum } from '#util/sum.ts'
 import type { MinCount, People } from './people.ts'
 
@@ -10,7 +10,7 @@ export interface HeldSamples {
   readonly people?: People | undefined
 }
 
-/** Returns how many samples are sure to include `floor` different readings and people. May exceed `count`. */
+/** Raises the minimum count so that any selection of that many samples has `floor` different readings and people. */
 export function raiseFloor(floor: number, { count, readingRows, people }: HeldSamples): number {
   if (floor <= 1) return floor
   const width = (readingRows?.length ?? 0) / count
@@ -29,7 +29,10 @@ export function toMinCount(floor: number, { count, readingRows, people }: HeldSa
   return { count: raiseFloor(floor, { count, readingRows }), people: people && { ids: people, count: floor } }
 }
 
-/** Returns how many entries always include `floor` owners: 4 for [a, a, a, b] and a floor of 2. Sorts `owners`. */
+/**
+ * Returns how many samples one must pick to be sure of `floor` different people or readings. With the ids [a, a, a, b],
+ * it takes 4 picks to be sure of 2 people. Sorts `owners`, which has each sample's id.
+ */
 function countEnough(floor: number, owners: Uint32Array | Float64Array): number {
   owners.sort()
   const repeats = new Uint32Array(owners.length)

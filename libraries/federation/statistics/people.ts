@@ -4,7 +4,7 @@
 export type People = Float64Array
 
 export interface MinCount {
-  /** The minimum number of samples, raised if a carried-forward reading fills several samples; see held-floor.ts. */
+  /** The minimum number of samples. It is higher if samples repeat the same sensor reading; see held-floor.ts. */
   readonly count: number
   /** The person of each sample, and the minimum number of different people. */
   readonly people?: { readonly ids: People; readonly count: number } | undefined
@@ -49,9 +49,9 @@ export function averageByPerson(values: Float32Array | Float64Array, people: Peo
 }
 
 /**
- * Decides which rows a histogram may count. It hides the rows of cells with fewer than `floor` people. Subtracting the
- * visible cells from the total reveals how many rows are hidden, so those must belong to `floor` people too. If they do
- * not, it also hides people from the fullest cell.
+ * Decides which rows a histogram may count. It hides each cell that has fewer than `floor` people. The total still
+ * reveals how many rows are hidden, so at least `floor` people must be hidden. For example, if `floor` is 10 and the
+ * small cells have 3 people, it also hides 7 people of the fullest cell.
  * @param places each row's cell
  */
 export function findVisibleRows(

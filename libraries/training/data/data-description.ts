@@ -47,7 +47,7 @@ export const DataDescription = z.object({
   classes: z.array(z.string()).optional(),
   /** The factor by which the model overstates each class's odds, because it was trained with class weights. */
   classWeights: z.array(z.number().positive()).optional().catch(undefined),
-  /** The weights that the loss used. They tell a later campaign whether `classWeights` still applies to it. */
+  /** The class weights of the loss. A later campaign can reuse `classWeights` only if it trains with similar ones. */
   trainingWeights: z.array(z.number().positive()).optional().catch(undefined),
   /** Set if some entry of `classWeights` is an estimate, because its class could not be measured. */
   roughWeights: z.boolean().optional(),

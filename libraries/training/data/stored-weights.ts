@@ -9,7 +9,7 @@ const MAX_CHANGE = 1.5
 export interface WeightedTraining {
   /** The class weights that the training used. Absent or empty if all classes weighed the same. */
   readonly trained: Iterable<number> | undefined
-  /** How much the model overstates each class's odds; 0 or missing if unknown. Undefined: store no weights. */
+  /** How much the model overstates each class's odds; 0 or missing if unknown. If undefined, no weights are stored. */
   readonly measured: readonly number[] | undefined
   /** Whether the campaign has trained the base version further, instead of replacing it. */
   readonly continues: boolean
@@ -18,9 +18,9 @@ export interface WeightedTraining {
 type StoredWeights = Pick<DataDescription, 'classWeights' | 'trainingWeights' | 'roughWeights'>
 
 /**
- * Returns the weights to store. A class that could not be measured gets an estimate from the base version. If a
- * training weight of 8 was measured as 2 there, the estimate is 1/4 of the new training weight. If the campaign
- * `continues` that version, it is 1/2 (the square root), because more training strengthens the weights' effect.
+ * Returns the weights to store. For a class that could not be measured, it assumes that the training weight had the
+ * same effect as in the base version, such as 1/4 of its value. More training strengthens the effect, so a campaign
+ * that `continues` the base version assumes the square root, here 1/2.
  */
 export function describeClassWeights(
   base: DataDescription | undefined,

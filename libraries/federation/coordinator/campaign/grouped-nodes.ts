@@ -26,7 +26,7 @@ function listUnexplained(round: Round): string[] {
   return lost.filter((node) => !round.getFailure(node))
 }
 
-/** Stops the wait for all ungrouped nodes once too few of them are online to form a group. */
+/** Stops waiting for nodes without a group once fewer than `minMembers` are online, as no new group can form. */
 function endWithLastGroup(
   offlineMs: Map<string, number>,
   ungrouped: readonly string[],

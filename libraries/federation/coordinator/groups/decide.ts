@@ -185,7 +185,7 @@ export function getGroupWaits(facts: MaskingFacts): (node: string) => number {
 function getUngroupedWaitMs(facts: MaskingFacts): number {
   if (facts.groups.length > 0) return -Infinity
   if (facts.secured > 0) return Infinity
-  // No time can be computed until enough nodes are ready for a group. Use half the attempt's duration as an estimate.
+  // While too few nodes are ready for a group, estimate that the group will form halfway through the attempt.
   const formsAtMs = getFormingTime(facts, 0)
   return formsAtMs === Infinity ? facts.deadlineMs - facts.attemptMs / 2 : formsAtMs
 }

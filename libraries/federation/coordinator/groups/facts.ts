@@ -27,7 +27,7 @@ export function getMaskingFacts(
     groups: groups.flatMap((group) => getGroupFacts(campaign, round, group) ?? []),
     ready,
     awaited: listAwaited(campaign, round, new Set(ready.map(({ node }) => node))),
-    // Use the attempt's own times, because the deadline in the plan may have changed since the attempt opened.
+    // Use the deadline that the attempt recorded, because the user may have changed the plan's deadline since.
     attemptMs: deadlineMs - openedMs - pausedForMs,
     deadlineMs: campaign.getDeadline(round),
     graceMs: RECONNECT_GRACE_MS,
