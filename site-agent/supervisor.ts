@@ -82,7 +82,7 @@ export class Supervisor {
   async #planCollection(jobs: Map<string, SiteJob>): Promise<CollectionState | undefined> {
     const { documents, paths, processes, settings, secretsFolder } = this.#context
     const { profile, policy } = settings
-    // Under `acceptance: EachVersion`, the agent needs rules even without a profile, to keep the accepted versions.
+    // With `acceptance: EachVersion`, send rules even without a profile, or the center could replace accepted versions.
     if (!profile && policy.acceptance === 'Automatic') {
       processes.setRules(undefined)
       return undefined

@@ -16,7 +16,7 @@ import { type CommandRule, type ModelShape, type ServedVersions, findObjection }
 const AcceptanceRecord = z.object({
   formatVersion,
   model: z.string(),
-  /** Counts the acceptances. Decision IDs include the count, so an old approval cannot authorize a later rollback. */
+  /** Counts the acceptances. Each decision ID includes it, so the center cannot reuse an approval to roll back. */
   serial: z.int(),
   /** The model's description from the center. A change to its inputs or outputs needs the owner's acceptance. */
   facts: ModelFacts,
@@ -137,8 +137,8 @@ async function applyDecisions(
 }
 
 /**
- * Adopts the center's newest `facts`, but only after the agent has switched to the newly accepted version. Otherwise
- * facts that say "trained" about version 2 could let the untrained version 1 drive actuators.
+ * Updates the stored `facts` once the agent serves the newly accepted version. Any earlier, the facts of a trained
+ * version 2 would be applied to the untrained version 1, which could then drive actuators.
  */
 function followAgent(
   record: AcceptanceRecord,

@@ -16,8 +16,8 @@ export interface CommandRule {
    */
   readonly digests?: readonly string[] | undefined
   /**
-   * Digests of the versions that the center cannot replace without the owner's consent. Includes versions whose
-   * acceptance was withdrawn, so that they are still installed if the owner accepts them again.
+   * Digests of the versions that the center cannot replace without the owner's consent. A version stays here after the
+   * owner withdraws its acceptance, so that it is still installed if the owner accepts it again.
    */
   readonly held?: readonly string[] | undefined
 }

@@ -1,13 +1,13 @@
-// Protects people if the owner has not said which column identifies them. Every column with repeated values is then a
-// candidate for that role. With a floor of 10, a description lists a diagnosis only if the rows with that diagnosis
-// have 10 different values in each candidate column. Pure.
+// Protects people if the owner has not said which column identifies them. Any column with repeated values is then a
+// candidate for the person's ID. With a minimum count (`floor`) of 10, a description lists a diagnosis only if the rows
+// with that diagnosis have 10 different values in each candidate column. Pure.
 import type { Cells, ColumnTable } from '#data-readers/cells/table.ts'
 import { toId } from '#data-readers/windows/group-spelling.ts'
 import { sum, sumBy } from '#util/sum.ts'
 
 /** As in a Statistics task. */
 export const DEFAULT_FLOOR = 10
-/** Limits the time spent on wide tables. After this many cells per row, `areCommon` gives the safe answer, false. */
+/** Limits the time spent on wide tables: `areCommon` reads at most this many cells per row, and then returns false. */
 const MAX_CELLS_PER_ROW = 32
 const NO_ID = -1
 
@@ -54,7 +54,7 @@ export class Candidates {
     return true
   }
 
-  /** Returns the number of cells that it took to find enough different values, or Infinity. */
+  /** Reads the rows until it has seen `needed` different ids. Returns how many it read, or Infinity if it saw fewer. */
   #scan({ ids, needed }: Candidate, lists: RowLists): number {
     const scan = ++this.#scans
     let cells = 0
@@ -94,10 +94,10 @@ function toCandidate(
   const named = sum(sizes)
   // Only the file's first rows are in memory, and they may belong to a few people. So count the later values too.
   const distinct = sizes.length + sumBy(counts.keys(), (text) => Number(!spellings.has(text)))
-  // A column is no candidate if it has few values (sex) or a new value in every row (row number). Unique values
-  // with gaps do count, because a file may give each person's ID only in that person's first row.
+  // Skip a column with few values (sex), or with a new value in every row (row number). Keep a column of unique values
+  // with gaps, because a file may give a person's ID only in that person's first row.
   if (distinct < DEFAULT_FLOOR || sizes.length === ids.length) return undefined
-  // With a floor of 20, a column of 15 values needs all 15. Skipping the column would reveal more than a floor of 10.
+  // If the minimum count is 20 and the column has 15 values, require all 15. A higher minimum must never reveal more.
   const needed = Math.min(floor, distinct)
   return { name, ids, needed, enoughRows: ids.length - named + sum(sizes.sort().subarray(1 - needed)) }
 }

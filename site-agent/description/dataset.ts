@@ -74,7 +74,7 @@ export async function describeDataset(
   return { description, notes, isCautious: floor.candidates !== undefined }
 }
 
-/** Finds a column's type without the check of `candidates`, so that the column is listed even if its values are not. */
+/** Finds the type of a column whose values `candidates` withholds, so that the column itself can still be listed. */
 function findType(
   cells: Cells,
   title: string,
@@ -201,7 +201,10 @@ function listNotes(
   return [...(table.notes ?? []), ...notes.filter((note) => note !== false)]
 }
 
-/** Tells the owner whether the floor counts rows or people. `reduced` lists the columns with withheld values. */
+/**
+ * Tells the owner whether the minimum count (the "floor" in these notes) applies to rows or to people.
+ * @param reduced the columns with withheld values
+ */
 function noteUnit(
   { candidates }: Floor,
   groupBy: readonly string[] | undefined,

@@ -240,7 +240,7 @@ describe('site describe', () => {
           return [...kinds.map((kind) => ids[kind as 'person']), ...own].join()
         })
       })
-      // Columns a and b are unique to each person, like an ID. Drop them in every other trial, to test the IDs alone.
+      // Columns a and b also identify a person. Drop them in every other trial, so that the ID columns must suffice.
       const keep = kinds.length + (trial % 2 ? 3 : 0)
       const header = [...random.toShuffled(names).slice(0, kinds.length), 'a', 'b', 'c'].join()
       const lines = [header, ...(trial % 3 ? rows : random.toShuffled(rows))]

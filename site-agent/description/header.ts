@@ -11,8 +11,8 @@ import { TIME } from './summarize.ts'
 /** A number, with or without a unit, or a cell that stands for none. */
 const LIKE_CELL = /^[-+<>≤≥]?\s?\d[\d.,/]*\s?[^\d\s_]{0,4}$|^(?:n\/?a|nan|null|[-?.]+)$/i
 /**
- * A first cell such as "sex" above many "f" and "m" suggests a header, but could also be one person's rare value. It
- * takes this many such columns to be sure.
+ * A first cell such as "sex" above many "f" and "m" suggests a header, but could also be one person's rare value. So at
+ * least this many columns must show that pattern.
  */
 const MIN_REPEATING = 3
 const NO_HEADER =
@@ -34,7 +34,7 @@ export async function checkHeader(path: string, options: ReadOptions): Promise<b
 
 /**
  * Throws if the header looks like a data row, such as a column named "42" or "2026-01-01". In a table without numbers,
- * the sign is a name that recurs in its own column.
+ * it also throws if a column's name is one of its values, such as "flu" above "cold" and "flu".
  */
 export function checkNames(
   { columns: all, hasUnitLine }: ColumnTable,

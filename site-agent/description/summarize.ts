@@ -1,5 +1,5 @@
 /*
- * Summarizes a column. Pure. With a floor of N rows, or of N groups:
+ * Summarizes a column. Pure. The floor is the minimum count that protects rare values. If it is N rows, or N groups:
  * - A value is named only if N have it.
  * - A quantile is rounded until N round to it, and N lie on each side of the rounded number.
  * - Shares have one digit. If fewer than N have another value, the shares ignore them and nothing says that they exist.

@@ -38,7 +38,7 @@ export function getDecisionId(
   ).slice(0, 32)
 }
 
-/** The data set's part of a decision ID. Newer settings appear only if set, so that the IDs of 0.4.0 stay valid. */
+/** The data set's part of a decision ID. It omits newer settings if unset, so approvals from 0.4.0 stay valid. */
 function listPlace(dataset: DatasetPolicy): unknown[] {
   const { path, files, labels, sensor } = dataset
   return [path, files, labels, ...Object.entries(getReaderSettings(dataset)), ...(sensor ? [{ sensor }] : [])]

@@ -118,8 +118,8 @@ function findMissingGuarantee(
 }
 
 /**
- * Keeps a weak Rows guarantee from bypassing the policy's `minCount`. Under any Rows guarantee, `minCount` is not
- * enforced, because a refusal would leak the number of rows.
+ * A Rows guarantee turns off the policy's `minCount`, because refusing a small data set would leak its number of rows.
+ * This check keeps the center from evading `minCount` with a guarantee that is too weak to replace it.
  */
 function findMissingLimit(
   { require: { minCount, maxEpsilon }, budget }: DatasetPolicy,

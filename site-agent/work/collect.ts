@@ -24,7 +24,7 @@ export async function collectAtSite(
       configuration: parseCollectorConfig(plan.configuration),
       isStopped: (model) => current?.stopped?.includes(model) === true,
       learned: new Map(plan.learned),
-      // MQTT client IDs derive from this value. The site's key survives profile edits, so brokers keep their sessions.
+      // MQTT client IDs derive from `profile`. Use the site's key, so that broker sessions survive profile edits.
       profile: getPublicKey('Ed25519', identity.secret),
       node: identity.name,
       agent: `unix:${AGENT_SOCKET}`,

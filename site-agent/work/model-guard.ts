@@ -57,7 +57,7 @@ export class ModelGuard implements VersionGuard {
     return this.#rules.assigned.includes(installed.uid ?? '') || this.holds(installed)
   }
 
-  /** Whether `serving` may drive actuators. The request must say NAMESPACE.NAME, as NAME alone may be another model. */
+  /** Whether `serving` may drive actuators. `path` must be NAMESPACE.NAME, as a bare NAME could match another model. */
   admits(path: string, serving: ActiveModel): boolean {
     const rule = path === qualifiedName(serving.manifest) && this.#findRule(serving.manifest)
     return rule ? findObjection(rule, describeActive(serving)) === undefined : false
