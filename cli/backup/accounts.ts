@@ -59,7 +59,8 @@ function mergeEntries(live: Entry, saved: Entry | undefined): Entry {
   if (!saved) return live
   const merged =
     saved.spent <= live.spent ? live : { ...saved, reserved: Math.max(saved.reserved, live.reserved) }
-  // The owner can later lower the charge to `knownSpent` rounds. Keep the higher value, so no real round is refunded.
+  // The budget's owner can get a refund for rounds that are not known to have run. Keep the higher count of known
+  // rounds, so that no round that really ran is refunded.
   const knownSpent = Math.max(countKnown(live), countKnown(saved))
   return knownSpent > countKnown(merged) ? { ...merged, knownSpent } : merged
 }

@@ -19,7 +19,7 @@ export interface HubLocation {
   readonly podNode: string | undefined
   /** The host of a local volume. */
   readonly claimHost: string | undefined
-  /** The storage class of the hub's existing PersistentVolumeClaim. `chartClass` is the one that the chart asks for. */
+  /** The storage class of the hub's existing PersistentVolumeClaim. */
   readonly claimClass: string | undefined
   readonly chartClass: string | undefined
   readonly isChartClassMissing: boolean

@@ -38,7 +38,7 @@ export async function guessTables(
   const file = join(root, MODEL_FILE)
   const model = existsSync(file) ? readModelPorts(await readBounded(file, MAX_MODEL_BYTES)) : undefined
   const source = profileTables(data)
-  // Without a model file, we cannot tell whether the model returns logits or probabilities, so leave `holds` unset.
+  // `holds` says whether the model returns logits or probabilities. Without a model file we cannot tell, so omit it.
   const propose = (flags: TargetFlags): Proposal =>
     extend(proposeForColumns(source, flags, model), () =>
       model ? [] : [set('model.outputs.0.holds', undefined)],

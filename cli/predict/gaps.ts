@@ -10,7 +10,7 @@ import type { TracedRows } from './traced-source.ts'
 
 const MAX_LISTED = 10
 
-/** Call this after predicting, because it skips the rows that got no prediction, which `reasons` then lists. */
+/** Call this after predicting: only then does `reasons` list the rows without a prediction, which must not count. */
 export function describeGaps(
   { rows, features, featureColumns, arrays, numbers, trace }: TracedRows,
   order: Uint32Array | undefined,
@@ -33,7 +33,7 @@ export function describeGaps(
 }
 
 class GapCounts {
-  /** Maps each column's name to the position of the last row so far in which its value was missing or unknown. */
+  /** For each column, the position of the most recent row in which its value was missing or unknown. */
   readonly latest = new Map<string, number>()
   readonly #what: string
   readonly #columns = new Map<string, number>()

@@ -59,7 +59,7 @@ function describeVersions(model: EdgeModelResource): RolloutReport {
   return { text, outcome: isDone ? 'succeeded' : 'running' }
 }
 
-/** Whether a new version has yet to roll out. Right after a push, "all nodes updated" still refers to the old one. */
+/** Whether a new version has yet to roll out. Right after a push, AllAgentsUpdated still describes the old version. */
 function hasNext({ rollout, versions }: EdgeModelStatus): boolean {
   if (!rollout) return false
   const { stableVersion = 0, refusedVersions = [], waitingVersions } = rollout

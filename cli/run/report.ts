@@ -74,7 +74,7 @@ async function endCompleted(
   return allServeLatest
 }
 
-/** Lists the models, with the verdict's metric in place of accuracy. A constant prediction can have high accuracy. */
+/** Lists the models with the verdict's metric instead of accuracy, which can be high even for a constant prediction. */
 function listModels({ caches }: LocalCampaign): EdgeModelResource[] {
   return caches.models.list().map((model) => {
     const [campaign] = caches.campaigns.list(

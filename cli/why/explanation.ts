@@ -80,7 +80,7 @@ export function listObjects({ campaigns, models, profiles, budgets }: Fleet): Ex
   ]
 }
 
-/** Budgets are explained only on request (`why pb/NAME`), because a budget often has the same name as a campaign. */
+/** `why NAME` skips budgets, because a budget often has the same name as a campaign. Users ask with `why pb/NAME`. */
 export function listBudgets({ budgets = [] }: Fleet): ExplainedObject[] {
   return budgets.map(({ metadata: { namespace = '', name, uid }, spec, status }) => {
     const state = status?.epsilon ? `epsilon ${status.epsilon} of ${spec.epsilon} charged` : 'Pending'

@@ -35,13 +35,13 @@ export function buildRefitSpec(
     evaluation: {
       ...spec.evaluation,
       holdoutFraction: REFIT_HOLDOUT,
-      // Holding out even one whole group could cost a node a large part of its samples, so use Tail instead.
+      // With Groups, a node holds out at least one whole group, which may be much of its data. Use Tail instead.
       split: split === 'Groups' ? 'Tail' : split,
       // Keep measuring the early-stopping metric, so that users can compare the refit with the original campaign.
       ...(ofUntil && ofUntil !== 'loss' && { metrics: [...new Set([ofUntil, ...(metrics ?? [])])] }),
     },
     ...(evaluators && { evaluators: scoring }),
-    // `mustImprove` takes its metric from `until`, so keep `until`, but with too much patience to ever stop early.
+    // `mustImprove` needs the metric in `until`. A patience of `rounds` keeps `until` from stopping the refit early.
     ...(evaluators?.mustImprove && until && { until: { metric: until.metric, patience: rounds } }),
     publish: spec.publish === 'Never' ? 'Never' : 'OnCompletion',
   }

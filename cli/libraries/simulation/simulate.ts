@@ -169,7 +169,7 @@ class TrainerPoolCache {
   readonly #scratchDir: string
   readonly #warned = new Set<string>()
   #last: (LoadedPool & { readonly dataset: string }) | undefined
-  /** The evaluation.holdoutFraction that the pool's threads have used last. */
+  /** The evaluation.holdoutFraction of the last campaign that ran on the pool's threads. */
   #holdout = 1
 
   constructor(prepared: SimulationInput, options: SimulationOptions, scratchDir: string) {

@@ -42,7 +42,7 @@ export function keepReadings(stores: readonly Store[], print: (line: string) => 
   }
   let isEnding = false
   const onSignal = (name: NodeJS.Signals): void => {
-    // Another listener means that this is the first signal. The run then stops gracefully, which saves the readings.
+    // On the first signal, the run's own listener is still registered. It stops the run, which saves the readings.
     if (process.listenerCount(name) > 1 || isEnding) return
     isEnding = true
     print('The run ends as soon as the readings are saved.')
@@ -53,7 +53,7 @@ export function keepReadings(stores: readonly Store[], print: (line: string) => 
   const stopListening = (): void => {
     for (const name of SIGNALS) process.off(name, onSignal)
   }
-  // Prepend, so that on the first signal `onSignal` runs while the run's `once` listener is still registered.
+  // Prepend, because `onSignal` must count the listeners before the run's `once` listener removes itself.
   for (const name of SIGNALS) process.prependListener(name, onSignal)
   return { [Symbol.asyncDispose]: saveLast }
 }

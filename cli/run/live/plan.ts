@@ -106,7 +106,7 @@ function describeSkipped({ spec }: Profile): string[] {
   ]
 }
 
-/** Returns the advice to add `--rebirth` if Sparkplug births are missing, or undefined if the flag would not help. */
+/** Returns the warning to print in case Sparkplug births go missing. Undefined if `--rebirth` would not help. */
 export function suggestRebirth({ connect, rebirth, collectors }: LivePlan): string | undefined {
   return connect === 'sensors' && !rebirth && collectors.some(({ sensors }) => sensors.some(wantsBirths))
     ? 'Sparkplug births or values are missing; add --rebirth, which publishes a rebirth request to their edge nodes'

@@ -53,7 +53,7 @@ it.each<[string, (row: number) => Row, object?]>([
   })
 })
 
-// A label needs the next 5 s of the log. The log ends at 60 s, so only the rows up to 55 s get a label.
+// A row's label says whether an event follows within 5 s. The event log ends at 60 s, so rows after 55 s get no label.
 const UNCOVERED = '44 rows outside the period that the event log covers'
 
 it.each([

@@ -21,7 +21,7 @@ export function findAlarms(confusion: Explanation['confusion'] = []): Alarms | u
   }
 }
 
-/** Prefers counts from held-out samples. Campaigns with `spec.privacy` report none, so they use the test set. */
+/** Uses the counts from held-out samples if there are any. With `spec.privacy` there are none, so uses the test set. */
 export function describeAlarms(verdict: ShownVerdict): string[] {
   const { alarms: own, explanation, scoredOn, seeds, weights } = verdict
   const counts = own ?? findAlarms(explanation?.confusion)

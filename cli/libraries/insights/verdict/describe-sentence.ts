@@ -91,7 +91,7 @@ function nameBaseline(verdict: ShownVerdict, { baseline }: Scores): string {
   return `the baseline (${describeBaseline(verdict)}, ${formatScore(verdict, baseline)})`
 }
 
-/** The result on the test set comes last, because a test set mixes all nodes' cases and favors the federated model. */
+/** Puts the result on the test set last, because a test set covers all nodes' conditions and so favors federating. */
 function describeComparison(verdict: ShownVerdict): string[] {
   const { scoredOn, overall, own } = verdict
   if (scoredOn !== 'TestSet') return [describeOwnData(verdict, overall)]

@@ -54,9 +54,9 @@ export function summarizeContext(
 }
 
 /**
- * Describes the held-out samples, so that the verdict can say which data the model never trained on. Skips automatic
- * retrainings (`spec.retraining`), because they do train on the newest samples. Also skips deleted campaigns, because
- * we can no longer tell whether they were retrainings.
+ * Describes the held-out samples, so that the verdict can say which data the model never trained on. That would be
+ * wrong for an automatic retraining, which trains on the newest samples too. So returns undefined for a retraining, and
+ * for a deleted campaign, which may have been one.
  */
 function summarizeSplit({ campaign }: CampaignSource): FederationVerdict['heldOut'] {
   if (campaign?.status?.phase !== 'Completed') return undefined

@@ -51,7 +51,7 @@ class SimulatedStore extends SessionStore {
 
   override save(session: Session): Promise<void> {
     const { round } = session.update
-    // Make the rounding seed deterministic, so that runs repeat exactly. The other secrets do not affect the result.
+    // Of the session's secrets, only the rounding seed affects the result. Derive it, so that runs repeat exactly.
     const roundingSeed = this.#parts.secrets.derive('rounding', this.#parts.node, round).toString('base64url')
     this.#record = {
       unmaskedRound: Math.max(this.#record.unmaskedRound, session.survivors ? round : 0),

@@ -100,7 +100,7 @@ export class SimulatedOperator {
     return listObjects(this.#parts.store, pods).map(this.#toRunning)
   }
 
-  /** Memoized, because the operator caches certificates by pod object, and would sign a new one for each new object. */
+  /** Memoized, because the operator signs a new certificate whenever it sees a new pod object. */
   readonly #toRunning = memoize((pod: Pod): Pod => ({
     ...pod,
     spec: { ...pod.spec, containers: pod.spec?.containers ?? [], nodeName: toPodView(pod).node },

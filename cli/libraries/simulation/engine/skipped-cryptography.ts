@@ -5,7 +5,7 @@ import type { Cryptography } from '#federation/privacy/masking/cryptography.ts'
 import { generateSecret } from '#federation/privacy/masking/keys.ts'
 
 const SIGNATURE = Buffer.alloc(64).toString('base64url')
-/** A dummy for a pair of 33-byte secret shares. It needs the real length, because the protocol cuts it in half. */
+/** A dummy for two secret shares of 33 bytes each. The length must be right, because the protocol splits the pair. */
 const SHARE = Buffer.alloc(66).toString('base64url')
 
 export const SKIPPED_CRYPTOGRAPHY: Cryptography = {

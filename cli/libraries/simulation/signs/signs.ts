@@ -126,7 +126,7 @@ export class Signs {
     const { labels, inputs: byTitle } = this.#examples
     for (const { title, get } of inputs) {
       const values = byTitle.get(title) ?? []
-      // Do not push: if an earlier node lacked this column, `values` is shorter than `labels` and would be misaligned.
+      // Write at the label's index instead of pushing: `values` is too short if an earlier node lacked this column.
       for (const [at, row] of kept.entries()) values[labels.length + at] = get(row)
       byTitle.set(title, values)
     }

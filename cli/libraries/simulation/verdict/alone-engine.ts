@@ -12,7 +12,7 @@ export interface AloneSettings extends NodeSettings {
   /** Paths of the starting version with its surveyed scales, the campaign's graph descriptor and its result. */
   readonly files: { readonly model: string; readonly manifest: string; readonly parameters: string }
   readonly evaluation: EvaluationSettings
-  /** How much training inflated each class's scores. Set only with `spec.training.storeClassWeights`. */
+  /** For each class, the factor by which training inflated its scores. Set only with `training.storeClassWeights`. */
   readonly measuredWeights?: readonly number[] | undefined
   readonly survey: SurveyPlan | undefined
   readonly test: TestSet | undefined

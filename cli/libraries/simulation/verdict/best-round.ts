@@ -21,7 +21,7 @@ interface AlonePlan extends Pick<AloneEngine, 'patience'> {
 
 interface Trained {
   readonly parameters: Float32Array
-  /** Returns the best round's parameters, chosen without this block of held-out samples, so its score is unbiased. */
+  /** Returns the parameters to score a block of held-out samples with: the best round according to other blocks. */
   readonly byBlock: (block: number) => Float32Array
   readonly warnings: string[]
   /** The number of rounds that the node trained. */

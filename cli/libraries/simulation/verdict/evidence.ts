@@ -13,7 +13,7 @@ import { evaluateSamples, type EvaluationContext, type ScoredSamples } from './s
 export interface Evidence {
   readonly isTestSet: boolean
   readonly classes: readonly string[] | undefined
-  /** The weights in the model's metadata, if any. They correct its scores to real probabilities. */
+  /** The class weights in the model's metadata, if any. They are needed to turn its scores into real probabilities. */
   readonly classWeights?: readonly number[] | undefined
   /** Has the confusion matrix, and for two classes the histograms of the scores. */
   readonly ranking: NodeEvaluation | undefined

@@ -124,9 +124,9 @@ export async function openTestSet(
 }
 
 /**
- * Tells the confidence intervals which samples are correlated: those in the same group or close in time. Rows that have
- * no timestamps and are split at random have no meaningful order. Treating their neighbors as correlated would only
- * widen the intervals.
+ * Finds out which samples are correlated (in the same group, or close in time), for the confidence intervals. The order
+ * of rows is ignored if they have no timestamps and are split at random: it means nothing then, and would only widen
+ * the intervals.
  */
 function findDependence(
   { rows, groups, spans, splitsGroups, isUntimed }: SampleTable,
