@@ -11,7 +11,7 @@ import { readProxy, type TrainSettings } from '../environment.ts'
 import { TokenExpiredError } from '../shutdown.ts'
 import type { Context } from './context.ts'
 
-/** @param beforeExit runs each time the hub rejects the token, before the check that exits on an expired token */
+/** @param beforeExit runs whenever the hub rejects the token. Afterward, the process exits if the token has expired. */
 export async function createHubEndpoint(
   settings: Pick<TrainSettings, 'TRIBUTARY_HUB_ADDRESS' | 'TRIBUTARY_HUB_CA' | 'TRIBUTARY_POD_UID'>,
   tokenFile: string,

@@ -5,7 +5,7 @@ import { sleepUnlessAborted } from '#util/sleep.ts'
 
 /** How often to check that the file still exists. A terminating pod may remove the file that its successor wrote. */
 const CHECK_MS = 1000
-/** Training pods run as another user. */
+/** The file must be readable by training pods, which run as another user. */
 const READABLE_BY_ALL = 0o644
 
 /** Writes the file atomically, and again whenever it disappears. Removes it when the signal aborts. */

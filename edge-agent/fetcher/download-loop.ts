@@ -32,8 +32,8 @@ export async function installWhileFetching(
     fetched.add(blob.digest)
     transfers.delete(blob.digest)
   }
-  // A blob can be missing even after its download: if two models share it, installing the first moves the file away.
-  // Fewer models need the blob in that case, and we download it again. In any other case, report a failure.
+  // Handles a blob that is missing although it was downloaded. If fewer models need it now, one of them was installed
+  // and moved the file away, so download it again. Otherwise, report a failure.
   const retryOrFail = (digest: string, models: number): void => {
     if (models < (demand.get(digest) ?? 0)) fetched.delete(digest)
     else failures.push({ digest, ...blobNotFoundFailure() })

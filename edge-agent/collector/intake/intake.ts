@@ -181,8 +181,8 @@ export class Intake {
     const readings = this.#reader.readAll(message, (withdrawal) =>
       (withdrawal.timeMs === Infinity ? deaths : withdrawals).push(withdrawal),
     )
-    // After a Sparkplug death, the sender's last values must not be carried forward into new rows. A device with a slow
-    // clock dates its readings before their arrival, so date the death no later than the first reading.
+    // A Sparkplug death means that the sender's last values must not fill later rows. This message's readings must
+    // count as later, even if a slow device clock dates them before their arrival, so backdate the death if necessary.
     const endMs = Math.min(message.arrivedMs, readings[0]?.timeMs ?? Infinity)
     for (const death of deaths) this.#rowBuilder.withdraw(death, endMs)
     if (readings.length === 0 && totals.refused === refused && this.#lastSkip !== '') {

@@ -10,7 +10,7 @@ export interface Message {
   readonly connection?: symbol | undefined
   /** Publishes on the connection that received the message. */
   readonly reply?: (topic: string, payload: Uint8Array) => void
-  /** Lets `tributary init` see each valid value, to detect unrelated values that would share a column. */
+  /** Called for each valid value. `tributary init` uses it to notice unrelated values that would land in one column. */
   readonly onValue?: (value: TakenValue) => void
 }
 
@@ -33,7 +33,7 @@ export interface Entry {
   readonly timeMs?: number | undefined
   /** See Reading.isRelative. */
   readonly isRelative?: boolean | undefined
-  /** Set if the entry is not a reading, but marks the fields in `content` as stale, like a Sparkplug death message. */
+  /** Set if the entry is not a reading, but says that the fields in `content` are stale, as after a Sparkplug death. */
   readonly isDeath?: boolean
   /** Identifies a field's sender, if the format has one. A device's property should always have the same origin. */
   readonly getOrigin?: (field: string) => Origin | undefined

@@ -32,7 +32,10 @@ export function judgeQuality(
   return good.some((each) => each.toLowerCase() === text) ? 'good' : 'bad'
 }
 
-/** Checks both Status and StatusCode. Senders omit the field for good values, so users may configure the wrong name. */
+/**
+ * Checks both Status and StatusCode, whichever the user has configured. Senders omit the field for good values, so with
+ * the wrong name, bad values would go unnoticed.
+ */
 function findBadStatus(content: unknown, valuePath: string): unknown {
   const [, parent = ''] = UA_VALUE.exec(valuePath) ?? []
   // The status in the header of a DataSetMessage applies to all of its values.

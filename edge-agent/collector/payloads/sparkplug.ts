@@ -1,6 +1,6 @@
-// Decodes Sparkplug B. Birth messages declare the aliases and datatypes that later data messages rely on. If we missed
-// a birth, we skip the data that needs it and ask the sender for a new birth. A lost message may have been a birth or a
-// death, so a gap also ends the sender's session, unless we cannot ask for a new birth.
+// Decodes Sparkplug B. A sender starts its session with a birth message, which declares the aliases and datatypes of
+// its metrics, and ends it with a death message. If we miss the birth, we skip the data that we cannot decode, and ask
+// the sender to repeat the birth.
 import { LruMap } from '#util/lru-map.ts'
 import { MARKED_BAD, PayloadError } from './fields.ts'
 import type { DecoderContext, Entry, Message } from './decoder.ts'
@@ -59,7 +59,10 @@ export class SparkplugDecoder {
   /** The names of the selected metrics, and of the templates that may contain those metrics. */
   readonly #prefixes: ReadonlySet<string>
   readonly #seesWholeNodes: boolean
-  /** Whether we can ask an edge node to repeat its births. Only then may a lost message end its session. */
+  /**
+   * Whether we can ask an edge node to repeat its births. If so, we discard its session whenever a message is lost,
+   * because that message may have been a birth or a death.
+   */
   readonly #canRecover: boolean
   readonly #sessions = new LruMap<Session>()
   readonly #births = new LruMap<Birth>()
@@ -93,7 +96,7 @@ export class SparkplugDecoder {
     return address.kind === 'DEATH' ? ended : this.#readEntries(address, payload, session, { message, ended })
   }
 
-  /** Handles a birth or a device's death. Returns entries that mark the metrics that no longer exist as stale. */
+  /** Handles a birth, or a device's death. Metrics that the sender no longer has are returned as stale entries. */
   #replaceBirth(address: Address, payload: Payload, session: Session, previous?: Session): Entry[] {
     const declared = this.#births.get(address.key)?.datatypes.keys()
     const birth = address.kind === 'BIRTH' ? this.#readBirth(payload, session) : undefined
@@ -161,7 +164,7 @@ export class SparkplugDecoder {
     session.seq = payload.seq
     session.connection = message.connection
     this.#sessions.set(address.nodeKey, session)
-    // Even data without aliases needs the birth, because a metric that never changes is sent only there.
+    // Request the missed birth even if we can decode the data: a metric that never changes is sent only in the birth.
     if (!session.isBorn && this.#canRecover) this.#requestRebirth(address, message)
     return session
   }

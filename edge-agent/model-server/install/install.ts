@@ -67,7 +67,7 @@ async function ensureInstalled(
     const localOverride = await readOverride(store, model)
     const serving = catalog.trusted(model)
     const isActive = serving?.thread.alive === true && isSame(serving, model)
-    // At a site, installVersion decides whether the model is held. A reset here would make the status flicker.
+    // At a site, installVersion reports the owner's hold. Resetting the hold here would make the status flicker.
     if (isActive || !context.guard)
       catalog.updateDetails(model, { heldSinceUnixMs: localOverride.heldSinceUnixMs ?? 0 })
     if (isActive) {

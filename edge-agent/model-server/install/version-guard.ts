@@ -22,8 +22,8 @@ export interface VersionGuard {
 }
 
 /**
- * Like `checkManifest`, but needs no signature for a stored version that the site's owner has accepted and holds. The
- * hub re-signs only the versions that it wants served, so a key rotation would otherwise invalidate the held version.
+ * Like `checkManifest`, but needs no signature if the site's owner holds the site at this version. After a key
+ * rotation, the hub re-signs only the versions that it wants served, so the held version would become invalid.
  */
 export function checkStoredManifest(
   envelope: Uint8Array,
