@@ -24,7 +24,7 @@ export function evaluateCollecting(
   const { nodes = [], sites = [] } = Object.groupBy(selected, ({ site }) => (site ? 'sites' : 'nodes'))
   if (nodes.length === 0 && sites.length > 0) return evaluateSites(sites)
   const ofNodes = evaluateNodes(profile, nodes, collection)
-  // A site without a collector is no problem here, because the profile may select it only to train on its files.
+  // Ignore sites without a collector, because the profile may select them only to train on their files.
   return ofNodes.status === 'True' && sites.some(({ site }) => site?.collector === 'Failing')
     ? evaluateSites(sites.filter(({ site }) => site?.collector))
     : ofNodes

@@ -47,7 +47,7 @@ export interface RolloutTarget {
   versions: readonly ModelVersion[]
   serving: readonly NodeView[]
   heldByLabel: readonly string[]
-  /** Whether the node was selected so recently that the hub may not know it yet. It then needs no agent report. */
+  /** Whether the node was selected so recently that the hub may not know it. A missing agent report is then normal. */
   isUnplanned?: (node: string) => boolean
 }
 

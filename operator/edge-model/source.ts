@@ -86,7 +86,7 @@ export function buildChangedFileConditions({ hub, model }: ModelView, hasState: 
   }
   const file = hub.state.changedFile
   if (file?.sourceId !== getSourceId(source)) return []
-  // Tell the user how to import the changed file. If the spec pins the old file's digest, a new revision would fail.
+  // Tell the user which edit imports the changed file: a new revision, or a new digest if the spec pins the old one.
   const edit =
     (source.digest ?? file.digest) === file.digest
       ? `revision to ${file.unusedRevision}`

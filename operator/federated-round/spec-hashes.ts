@@ -17,14 +17,14 @@ export const hashFields = memoize((spec: FederatedRoundSpec): Record<string, str
   return Object.fromEntries(fields.map(([name, value]) => [name, hashValue(value)]))
 })
 
-/** Covers the mutable fields that a training pod gets only when it is created. */
+/** Hashes the settings that a user can edit, but that an existing training pod does not pick up. */
 export const hashPodSettings = memoize((spec: FederatedRoundSpec): string => {
   const { template, maxOfflineSeconds, publish } = spec
   const handsOverEachRound = servesPersonalized(spec) ? publish === 'EveryRound' : undefined
   return hashValue({ template, maxOfflineSeconds, handsOverEachRound })
 })
 
-/** Covers the mutable fields that an edge controller's pod gets only when it is created. */
+/** Hashes the settings that a user can edit, but that an existing edge controller's pod does not pick up. */
 export function hashControllerSettings({
   template,
   hierarchy,

@@ -79,7 +79,7 @@ function checkPods({ nodes, pods }: TestState): Step {
     if (writer?.state?.running) return []
     return [`${node}: ${describePod(pod)}${lacksImage(pod) ? ` ${IMAGE_REMEDY}` : ''}`]
   })
-  // A missing image is permanent. Still wait while other pods may be starting, so that they are not reported as failed.
+  // Give up early only if every problem is a missing image, so that a pod that is still starting is not blamed.
   const isFinal = nodes.filter((node) => lacksImage(byNode.get(node))).length === problems.length
   return problems.length > 0 ? { problems, isFinal } : 'Each node has generated its data.'
 }

@@ -1,5 +1,5 @@
-// Enqueues the objects that a change affects. A change of a node wakes no finished campaign. A change of a model wakes
-// a finished campaign only if that campaign's spec was edited after its end.
+// Enqueues ("wakes") the objects that a change affects. Changes of nodes and models do not wake finished campaigns. The
+// exception is a campaign that was edited after it ended, which is woken when its model changes.
 import { findCondition } from '#crds/common/find-condition.ts'
 import { listModelNames } from '#crds/device-profile/device-profile.ts'
 import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
@@ -66,7 +66,7 @@ export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
       // The cached object does not show whether our finalizer ran, so check every deletion for orphans.
       if (change.type === 'deleted') queues.orphans.add(orphanKey('model', change.object.metadata))
       wakeNameConflicts(caches, queues, { namespace, name })
-      // Also wake ended campaigns that warn of an ignored edit. The warning changes if the model retrains from them.
+      // Also wake campaigns that were edited after they ended: their warning depends on the model's spec.retraining.
       for (const each of caches.campaigns.values())
         if (usesModel(each, { namespace, name }) && (!hasEnded(each) || findCondition(each, 'SpecApplied')))
           queues.campaigns.add(toKey(each.metadata))

@@ -51,8 +51,8 @@ export function listAssignments(
   return {
     assignments: running.flatMap((campaign) => assign(sources, campaign, node) ?? []),
     running: running.map(({ uid }) => uid),
-    // Only a site with a collector needs the list of models. A site that has not reported yet may have one, and would
-    // take an empty list to mean that its models were deleted.
+    // Only a site with a collector needs the list of models. Also send it until the site has reported whether it has a
+    // collector, because a collector would conclude from an empty list that its models were deleted.
     models: site.status?.version === undefined || site.status.collects ? listModels(sources, node) : [],
   }
 }

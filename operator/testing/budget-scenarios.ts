@@ -160,7 +160,7 @@ async function correctCharge(context: Context): Promise<void> {
   const [, ...args] = execFileSync('sh', ['-fc', `printf '%s\\n' ${command}`], { encoding: 'utf8' })
     .trim()
     .split('\n')
-  // A stale patch must be rejected, for example if a restore has raised `knownSpent` since the patch was built.
+  // The API server must reject a patch that was built before `knownSpent` changed, as it can in a restore.
   for (const knownSpent of [0, undefined]) {
     const entries = budget.account!.entries.map((entry) => ({ ...entry, knownSpent }))
     const stale = `--patch=${buildCorrection({ ...budget.account!, entries })}`

@@ -9,7 +9,7 @@ import type { Observation } from '../types.ts'
 
 const TYPE = 'SpecApplied'
 
-/** Whether the pod predates an edit of its settings. Pods from releases up to 0.5.0 have no hash, so assume not. */
+/** Whether the pod's settings were edited after its creation. False for pods of 0.5.0 and older, which have no hash. */
 const lacksEdit = ({ deleting, settingsHash }: PodView, wanted: string): boolean =>
   !deleting && (settingsHash ?? wanted) !== wanted
 
@@ -36,7 +36,7 @@ export function withIgnoredEdits(observed: Observation, status: FederatedRoundSt
   const { generation, spec, name } = campaign
   const current = hashFields(spec)
   const { finalSpec: stored = current, observedGeneration = generation } = campaign.status ?? {}
-  // A user's edit raises the generation. Other differences are defaults that a CRD upgrade or a restore has added.
+  // A CRD upgrade or a restore can add defaults to the spec. Unlike a user's edit, that does not raise the generation.
   const mayBeEdited = generation > observedGeneration || findCondition(campaign, TYPE) !== undefined
   const finalSpec = mayBeEdited ? stored : current
   const fields = Object.keys({ ...finalSpec, ...current })

@@ -184,9 +184,9 @@ function diagnoseDelay(facts: NodeFacts, round: RoundState): NodeProblem | undef
 }
 
 /**
- * Decides whether a pod that is not connected to the hub is still starting, or should have connected by now. The start
- * time comes from the node's clock, which may be wrong, so a recent creation time also counts as starting. A pod in a
- * crash loop always looks as if it were starting, so report its last crash.
+ * Decides whether a pod that has not connected to the hub is still starting or is overdue. The creation time is checked
+ * too, because the start time comes from the node's clock, which may be wrong. A pod in a crash loop always seems to be
+ * starting, so report its last crash.
  */
 function classifySilentPod(pod: PodView, now: number): NodeProblem {
   const times = pod.startedAt === undefined ? [] : [pod.startedAt, pod.createdAt]

@@ -28,7 +28,7 @@ export function checkUncounted(observed: Observation, isComplete: boolean): Prob
   return { reason: 'NodesNeverCounted', message: clauses.join('; '), details: { node: nodes[0] } }
 }
 
-/** Says why these nodes' updates never counted: a failure if one is known, and advice in case they are just slow. */
+/** Says why these nodes' updates never counted. Names a known failure, and adds advice if some may just be slow. */
 function explain(observed: Observation, nodes: readonly string[], count: number): string[] {
   const failing = listParticipantIssues(observed).filter((issue) => rankCause(issue) === 0)
   const named = failing.filter(({ node }) => nodes.includes(node))
