@@ -29,7 +29,7 @@ const Campaign = z.object({
   createdAt: z.iso.datetime().describe('When the FederatedRound was created.'),
   task: z.string().max(32).describe('Training, Evaluation or Statistics.'),
   model: ObjectName.optional().describe("Name of the campaign's EdgeModel, which owns the record."),
-  copyOf: ObjectName.optional().describe('The campaign that automatic retraining copied to create this one.'),
+  copyOf: ObjectName.optional().describe('For an automatic retraining, the campaign used as its template.'),
   spec: RecordedSpec.describe("The campaign's last spec, without the fields listed in omittedFields."),
   omittedFields: z
     .array(z.string().max(256))
@@ -60,7 +60,7 @@ const Best = BestStatus.extend({
 
 const Statistics = StatisticsStatus.omit({ zones: true, omittedZones: true }).extend({
   omittedZones: count(
-    'Number of zones that the task had statistics for. The record omits all statistics of zones, because a zone may be a single node.',
+    'Number of zones whose statistics were left out. A record never keeps statistics per zone, because they could describe a single node.',
   ).optional(),
   omittedGroups: count('Number of groups left out to keep the record small.').optional(),
   omittedColumns: count('Number of columns left out to keep the record small.').optional(),

@@ -11,7 +11,7 @@ const Payload = z
   .string()
   .max(4096)
   .describe(
-    "Payload to send. {device} becomes the device's name, escaped if the payload is JSON. {value} becomes the predicted number or class index. In failSafe, {value} becomes null.",
+    "Payload to send. {device} becomes the device's name, escaped if the payload is JSON. {value} becomes the predicted number or class index. In the payload of `failSafe`, {value} becomes null.",
   )
 const Level = z.number().min(-1e15).max(1e15)
 
@@ -97,7 +97,7 @@ const Actuator = z
     repeatSeconds: seconds(0, 86_400)
       .optional()
       .describe(
-        'How often the actuator resends the current state, set point or failSafe payload. 0 means never. An MQTT 5 broker also discards a command that it has queued for this long, or for 1 s if holdSeconds is set. Default: 30.',
+        'How often the actuator resends the current state, set point or failSafe payload. 0 means never. With MQTT 5, this is also how long the broker queues a command for an offline device. If `holdSeconds` is set, the broker queues it for only 1 s. Default: 30.',
       ),
     failSafe: FailSafe.optional(),
   })

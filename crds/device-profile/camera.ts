@@ -72,4 +72,6 @@ export const Frames = z
         'A camera that repeats one image for this long is reported, and no longer drives actuators. 0: never. Default: 30.',
       ),
   })
-  .describe('Rates and checks for the frames of a camera, or of mqtt with format JPEG.')
+  .describe(
+    'For a sensor that gets images from a camera or as JPEG over MQTT: how many frames to take and store, and when a camera counts as frozen.',
+  )

@@ -36,7 +36,7 @@ export const CsvSettings = z
     decimal: z
       .enum(['.', ','])
       .optional()
-      .describe('Decimal separator. The other of dot and comma may separate thousands.'),
+      .describe('Decimal separator. With a comma, dots may separate thousands, and vice versa.'),
     encoding: z.enum(ENCODINGS).optional().describe('Character encoding.'),
     skipLines: z
       .array(z.int().min(1).max(1e9))

@@ -98,7 +98,7 @@ export const Calendar = z
     ),
   )
   .describe(
-    "Derives input columns, such as the weekday, from each row's time. With stepSeconds, a row's time is the start of its step. A derived column replaces a stored column of the same name. Requires `time` or `sensor`.",
+    "Derives input columns, such as the weekday, from each row's time. If `stepSeconds` combines rows into intervals, the start of each interval is used as the time. A derived column replaces a stored column of the same name. Requires `time` or `sensor`.",
   )
 
 const INSTANT =
@@ -124,7 +124,7 @@ export const Log = z
       .describe('Longest delay until an event is entered. It is subtracted from completeUntil. Default: 0.'),
   })
   .describe(
-    "Says for which period this table lists all events. It applies if an EdgeModel's outputs[].later takes its labels from the table. A sample is used only if this period includes the whole later.withinSeconds after the sample.",
+    "For a table of events, such as failures, from which an EdgeModel's `outputs[].later` takes labels: the period in which the table is complete. For example, with a `later.withinSeconds` of one day, a sample is used only if the whole day after it lies in this period.",
   )
 
 export const LongForm = z

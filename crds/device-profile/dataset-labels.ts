@@ -40,7 +40,7 @@ export const DatasetLabels = z
       .max(16)
       .optional()
       .describe(
-        "For type Folder: which directory in a file's path names its class. 1 is the directory directly below hostPath, and -1 is the directory that holds the file. By default, it is the first directory for which the glob in `files` has a wildcard.",
+        "For type Folder: which directory in a file's path names its class. 1 is the directory directly below hostPath, and -1 is the directory that holds the file. By default, it is the first directory that is a wildcard in `files`, such as level 2 for train/*/*.jpg.",
       ),
     file: relativePath('labels.csv')
       .optional()
@@ -53,7 +53,7 @@ export const DatasetLabels = z
       .max(256)
       .optional()
       .describe(
-        "For types Table and LabelStudio: the column that has each file's path. For Parquet: the column of images or recordings. Default: a column with a name such as file, filename, path, image or id. If none of the paths in the column exists, nodes ignore the directories and match by file name. If several files then have the same name, none of them gets the label.",
+        "For types Table and LabelStudio: the column that has each file's path. For Parquet: the column of images or recordings. Default: a column with a name such as file, filename, path, image or id. If none of the listed paths exists, nodes compare only the file names, so old/a.jpg in the column matches new/a.jpg on disk. Files that share a name then get no label.",
       ),
     directory: relativePath('masks')
       .optional()

@@ -123,7 +123,7 @@ export const Dataset = z
       .refine((path) => IS_PLAIN.test(path), `must be an absolute path ${LETTERS}`)
       .optional()
       .describe(
-        "Absolute path on every node of the profile. It names a file, such as /srv/x.csv, or a directory if `files` is set. Training pods mount that directory, or the file's directory, read-only. The directory cannot be /. Each row of a table is a sample. Nodes detect the format from the content.",
+        'Absolute path on every node of the profile. It names a file, such as /srv/x.csv, or a directory if `files` is set. Training pods mount the directory read-only; for a file, they mount its parent directory. The mounted directory cannot be /. Each row of a table is a sample. Nodes detect the format from the content.',
       ),
     files: patternString(
       new RegExp(`^${PATTERN_PART}([/]${PATTERN_PART})*$`),
@@ -151,10 +151,10 @@ export const Dataset = z
       .meta({ 'x-kubernetes-list-type': 'set' })
       .optional()
       .describe(
-        "The columns that have the labels. With the loss SoftmaxCrossEntropy, name one column of integer classes, counted from 0. With other losses, the columns hold numbers. An array's name stands for all its elements. If unset, the EdgeModel's outputs[].column names the label.",
+        "The columns that have the labels. With the loss SoftmaxCrossEntropy, name one column of integer classes, counted from 0. With other losses, the columns hold numbers. If a column holds an array, each element is a label. If unset, the EdgeModel's outputs[].column names the label.",
       ),
     weightColumn: ColumnName.optional().describe(
-      'Column that says how much each sample counts in losses, metrics and baselines, from 0 to 1e12. A weight of 0 skips the sample. The column is not an input by default. A sample of several rows takes its weight from the row that supplies its label, or the first label if there are several. Weights apply only among the samples of one node. They do not affect the merging of updates, scales, Balanced class weights or anomaly thresholds. If the campaign has `privacy`, metrics ignore the weights too. Container trainers do not get the weights.',
+      "Column that says how much each sample counts in losses, metrics and baselines, from 0 to 1e12. A weight of 0 skips the sample. The column is not an input by default. If a sample spans several rows, its weight comes from the row that has its first label. Weights apply only among the samples of one node, so they do not change how much that node's update counts. They also do not affect scales, `Balanced` class weights or anomaly thresholds. If the campaign has `privacy`, metrics ignore the weights too. Container trainers do not get the weights.",
     ),
     csv: CsvSettings.optional(),
     sqlite: SqliteSettings.optional(),
@@ -183,7 +183,7 @@ export const Dataset = z
       .meta({ maxProperties: 8 })
       .optional()
       .describe(
-        'Filters the rows. Maps each column to its allowed values, such as { Quality: [Good] }. A row is kept only if it matches in every listed column. The comparison ignores case and a trailing .0, and happens before columns[].values replaces any cell. With longForm, a row that does not match counts as a bad reading of its tag.',
+        'Filters the rows. Maps each column to its allowed values, such as { Quality: [Good] }. A row is kept only if it matches in every listed column. The comparison ignores case and a trailing .0, and happens before columns[].values replaces any cell. With `longForm`, where each row is one measurement, a row that does not match counts as a bad reading, like one outside `validRange`.',
       ),
     time: DataTime.optional(),
     calendar: Calendar.optional(),

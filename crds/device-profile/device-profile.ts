@@ -19,7 +19,7 @@ export const DeviceProfileSpec = z
       .boolean()
       .optional()
       .describe(
-        "If true, nodeSelector also matches the Sites that allow this namespace. A site's owner chooses the paths of each data set. A site runs only the sensors and actuators that its owner has configured, not those of this profile. Default: false.",
+        "If true, nodeSelector also matches the Sites that allow this namespace. A site's owner chooses the paths of each data set. A site ignores this profile's sensors and actuators, and runs only those that its owner has configured. Default: false.",
       ),
     datasets: z
       .array(Dataset)
@@ -59,7 +59,7 @@ const countsByReason = (what: string) =>
     .optional()
     .meta({ maxProperties: 64 })
     .describe(
-      `${what}, counted by reason. Each connected collector counts from its start. A count may lag, but is updated at least whenever it doubles.`,
+      `${what}, counted by reason. The total covers the connected collectors, each since it last started. A count may lag, but is updated at least whenever it doubles.`,
     )
 
 export const MAX_PROBLEM_NODES = 50
@@ -73,7 +73,7 @@ const sourceFields = {
 }
 
 const LOST_READINGS =
-  'Number of readings that were dropped because they were invalid or late, or because there was no space. Each connected collector counts from its start. The number may lag, but is updated at least whenever it doubles.'
+  'Number of readings that were dropped because they were invalid or late, or because there was no space. The total covers the connected collectors, each since it last started. The number may lag, but is updated at least whenever it doubles.'
 
 const collectorFields = {
   expectedCollectors: count('Ready nodes that should run a collector.').optional(),

@@ -66,7 +66,7 @@ export const Link = z
       'Bandwidth from the node to the hub, in bytes per second. Defaults to bandwidth.',
     ),
     bytesPerDay: Quantity.optional().describe(
-      'Bytes that each node may download and upload per day in total, such as 50M. The rounds of all campaigns count, and so do rollouts. A round asks a node to train only if enough of this allowance is left. Rollouts never wait for it. Unlimited if unset.',
+      'Bytes that each node may download and upload per day in total, such as 50M. The traffic of all campaigns and rollouts counts. A round asks a node to train only if enough of this allowance is left. A rollout continues even if the allowance is used up. Unlimited if unset.',
     ),
   })
   .meta(

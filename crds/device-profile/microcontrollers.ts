@@ -40,7 +40,7 @@ export const Microcontrollers = z
     )
       .optional()
       .describe(
-        'The address on which each node offers downloads, and which it announces to devices. Use it if every node has the same address in its own device network. Requires the chart value collector.hostNetwork. If unset, each node announces its node address, and HTTP listens on all interfaces.',
+        'The address on which each node offers downloads, and which it announces to devices. Use it if each node has a separate network for its devices, and all nodes have the same address there, such as 192.168.4.1. Requires the chart value collector.hostNetwork. If unset, each node announces its node address, and HTTP listens on all interfaces.',
       ),
   })
   .meta(validations(rule('has(self.coapPort) || has(self.httpPort)', 'set coapPort, httpPort or both')))

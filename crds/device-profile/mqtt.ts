@@ -41,7 +41,7 @@ export const MqttSource = z
   .object({
     address: MqttAddress,
     topic: Topic.describe(
-      "Topic filter, in which + and # are wildcards. The topic level that you write as {device} gives the device's name. For a message with a single value, {property} gives the property's name. With format JPEG, {label} gives the frame's class. {node} expands to the node's name, so that nodes that share a broker each get their own devices. The prefix $share/GROUP/ creates a shared subscription.",
+      "Topic filter, in which + and # are wildcards. With plant/{device}/{property}, a single value on plant/pump1/temp is the property temp of the device pump1. If the messages are JPEG images, a level written as {label} gives the image's class. {node} expands to the node's name, so that nodes that share a broker each get their own devices. The prefix $share/GROUP/ creates a shared subscription.",
     ),
     clientId: ClientId,
     sessionExpirySeconds: seconds(0, 2_592_000)

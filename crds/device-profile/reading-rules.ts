@@ -17,7 +17,7 @@ export const BAD_READING_FIELDS = {
     .enum(['Skip', 'Hold'])
     .optional()
     .describe(
-      "Whether the last good value is still reused after a bad reading, such as one outside validRange. Hold: the value is reused for up to carryForwardSeconds. Skip: the value is not reused. A sample that then lacks the value is skipped, unless the EdgeModel's `missing` imputes one. Default: Skip.",
+      "What to do after a bad reading, such as one outside `validRange`. Hold: reuse the last good value for up to `carryForwardSeconds`. Skip: treat the value as missing. A sample with a missing value is skipped, unless the EdgeModel's `missing` imputes one. Default: Skip.",
     ),
 }
 
@@ -48,7 +48,7 @@ const Column = z
       .min(1)
       .max(256)
       .describe(
-        'Name of a column, or of a tag with longForm, spelled as in the EdgeModel. An entry named "*" sets defaults for all inputs and labels.',
+        'Name of the column, spelled as in the EdgeModel. If the data set has `longForm`, give the name of a measurement (its tag). An entry named "*" sets defaults for all inputs and labels.',
       ),
     unit: z.string().min(1).max(32).optional().describe('Text that follows each number, such as °C or %.'),
     values: z
@@ -75,10 +75,10 @@ const Column = z
     carryForwardSeconds: seconds(1, 31_536_000)
       .optional()
       .describe(
-        "How long the last value is reused, for a value that is written only when it changes. A row without the value gets its group's last value, if that is at most this many seconds old. With `aggregate: Count`, steps without readings get a count of 0 for at most this long. Requires `time`.",
+        "How long the last value is reused, for a value that is written only when it changes. A row without the value gets its group's last value, if that is at most this many seconds old. With `aggregate: Count`, an interval of `stepSeconds` without readings gets a count of 0, for at most this long after the last reading. Requires `time`.",
       ),
     aggregate: Aggregate.optional().describe(
-      'How the values within one stepSeconds interval are combined. The default is Last for categories, classes and labels that set `ignore`, and for all columns if longForm.stepSeconds is set. Otherwise it is Mean.',
+      'How the values within one stepSeconds interval are combined. The default is Mean, with two exceptions. It is Last for a column for which the EdgeModel sets `categories`, `classes` or `ignore`. It is also Last for all columns if `longForm.stepSeconds` is set.',
     ),
   })
   .meta(
@@ -109,7 +109,7 @@ export const PREPARATION_FIELDS = {
     .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
     .optional()
     .describe(
-      'Rules for cleaning and converting individual columns. Listing a column also has two effects. A missing value in it does not make the node reject the table. The words on and yes are read as 1, and off and no as 0.',
+      'Rules for cleaning and converting individual columns. In every listed column, even one without rules, `on` and `yes` are read as 1, and `off` and `no` as 0. A missing value in a listed column does not make the node reject the table.',
     ),
   stepSeconds: z
     .number()
@@ -123,7 +123,7 @@ export const PREPARATION_FIELDS = {
     .boolean()
     .optional()
     .describe(
-      "If true, a step or timestamp that has no valid reading still gets a row. The row has the values that carryForwardSeconds reuses, and 0 in columns with `aggregate: Count`. A sensor stores no such rows, so set false to match a sensor's data. Default: true.",
+      'If true, an interval of `stepSeconds` or a timestamp without a valid reading still gets a row. The row has the values that `carryForwardSeconds` reuses, and 0 in columns with `aggregate: Count`. Set false to get the same rows as from a sensor, which leaves these gaps unfilled. Default: true.',
     ),
 }
 

@@ -93,7 +93,7 @@ const Property = z
 const Quality = z
   .object({
     field: FieldPath.describe(
-      "Name of the quality flag, such as q. The collector first looks for the flag in the object that holds the property's value. If the flag is not there, the collector reads this name as a path in the message.",
+      'Name of the quality flag, such as q. The collector first looks for the flag next to the value, such as at temp.q for the value temp.v. If it is not there, the collector looks for it from the top level of the message.',
     ),
     good: z
       .array(z.string().min(1).max(64))
@@ -159,7 +159,7 @@ const Sensor = z
       .optional()
       .describe('Message format. JSON includes single values. If unset, any format but JPEG is detected.'),
     batch: FieldPath.optional().describe(
-      'The field of a JSON message that holds a list of readings. You usually need not set it if the whole message is a list, or if the list is in Telegraf\'s field `metrics`. If the whole message is a list that is mistaken for one reading, set "." to make each entry a reading. An entry without a device name or a time takes it from the enclosing message.',
+      'The field of a JSON message that holds a list of readings. You usually need not set it if the whole message is a list, or if the list is in Telegraf\'s field `metrics`. If the collector mistakes a message that is a list of readings for a single reading, set this field to ".". An entry without a device name or a time takes it from the enclosing message.',
     ),
     quality: Quality.optional(),
     requestRebirth: z
@@ -250,7 +250,7 @@ export const Sensors = z
   .max(16)
   .optional()
   .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
-  .describe('Sources of device readings. Each node stores its rows, which data sets can use.')
+  .describe('Sources of live readings. Each node stores them as rows, which data sets can use.')
 export type Sensor = z.output<typeof Sensor>
 
 /** Whether the sensor delivers JPEG frames instead of rows. */

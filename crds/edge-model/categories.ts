@@ -9,7 +9,7 @@ export const Categories = z
   // Not a set: order matters here, and sets compare equal in any order.
   .meta({ 'x-kubernetes-list-type': 'atomic' })
   .describe(
-    "Allowed values of a categorical column. The model takes either a one-hot encoding in this order, or one number, as an embedding does. That number is the value's index in this list, from 0. A node rejects data with any other value, unless the DeviceProfile sets `whenUnknown` for the column.",
+    'Allowed values of a categorical column. With [red, green, blue], the model gets green as the one-hot encoding [0, 1, 0]. If the model takes one number for the column, such as for an embedding, it gets the index 1 instead. A node rejects data with any other value, unless the DeviceProfile sets `whenUnknown` for the column.',
   )
 
 export const categoriesRules = [

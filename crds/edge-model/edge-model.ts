@@ -59,7 +59,7 @@ export const EdgeModelSpec = z
       .max(10_000)
       .optional()
       .describe(
-        'Number of versions to keep besides the latest. The hub deletes the files of older ones, unless a node, a pin, a rollback, a campaign or an export needs them. If unset, all are kept.',
+        'Number of versions to keep besides the latest. The hub deletes the files of older ones, unless they are still needed, such as by a node, by a campaign or for a rollback. If unset, all are kept.',
       ),
   })
   .meta(validations(...inputsRules, ...outputsRules))
@@ -76,7 +76,7 @@ const Version = z.object({
     .max(512)
     .optional()
     .describe(
-      'A warning about an imported file. The file may lack values that a campaign would have learned, such as scales. Or it is quantized differently than the version that it replaces, so devices may need other firmware.',
+      'A warning about an imported file. One cause is that the file lacks values that a campaign learns, such as input scales. The other is that it is quantized differently than the previous version, so devices may need other firmware.',
     ),
   createdAt: z.iso.datetime().describe('Time of publication.'),
   federatedRound: z.string().max(64).optional().describe('UID of the campaign that trained the version.'),
@@ -117,7 +117,7 @@ const AgentAttention = z.object({
 const PersonalizationStatus = z
   .object({
     personalized: z.int().min(0).describe('Nodes that serve the model with their personalized parameters.'),
-    global: z.int().min(0).describe('Serving nodes whose loaded version is the global model.'),
+    global: z.int().min(0).describe('Nodes that serve the global model, without personalization.'),
     rejected: z
       .int()
       .min(0)
@@ -154,7 +154,7 @@ export const EdgeModelStatus = z
       .max(16)
       .optional()
       .describe(
-        'VERSION column: the latest version, such as v4. With spec.rollout, it is the version that the nodes should reach.',
+        'VERSION column: the latest version, such as v4. If `spec.rollout` is set, this is instead the version that the nodes should serve, such as a pinned one.',
       ),
     updated: z
       .string()
@@ -199,7 +199,7 @@ export const EdgeModelStatus = z
       .max(50)
       .optional()
       .describe(
-        'Serving nodes that are not up to date or not reporting. A node is listed if it is held at a version, or if its agent has not loaded the intended version, is disconnected or is not running.',
+        'Serving nodes that are not up to date or not reporting. A node is listed if its agent is disconnected, is not running, or has not loaded the intended version. It is also listed if a hold keeps it at its version.',
       ),
     unlistedAgents: z
       .record(z.string().max(64), z.int().min(1))

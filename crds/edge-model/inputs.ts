@@ -50,7 +50,7 @@ const Column = z
       .string()
       .min(1)
       .max(256)
-      .describe("Name of the column in the data. An array's name stands for all its elements."),
+      .describe('Name of the column in the data. For an array column, the model gets all elements.'),
     size: z
       .int()
       .min(1)
@@ -99,7 +99,7 @@ const Input = z
       .max(256)
       .optional()
       .describe(
-        "Makes this input the mask of a padded input, such as attention_mask for input_ids. Set it to the name of the entry of `inputs` whose first column has `padding`. The mask is 1 for that column's real values and 0 for its padding. If the data already has a column with the mask's name, the node uses that column as the mask.",
+        "Makes this input a mask that is 1 for another input's real values and 0 for its padding. For example, the input attention_mask sets `maskOf: input_ids`. The first column of input_ids must then set `padding`. If the data already has a column named attention_mask, the node uses that column as the mask.",
       ),
   })
   .meta(
@@ -141,7 +141,7 @@ export const Inputs = z
     ),
   })
   .describe(
-    "Says how the data becomes the model's inputs, with one entry per input. An entry describes columns, an image or a recording. Columns are found by name, so their order in the file does not matter. If one input is an image or a recording, the columns of the others come from the data set's table of labels. Immutable. If unset, the model takes all columns except the labels, in file order.",
+    "Says how the data becomes the model's inputs, with one entry per input. An entry describes columns, an image or a recording. Columns are found by name, so their order in the file does not matter. Immutable. If unset, the model takes all columns except the labels, in file order.",
   )
 
 /** CEL ignores order when it compares sets or map-type lists, but not when it compares the results of map(). */

@@ -32,7 +32,7 @@ export const Image = z
       .max(16)
       .optional()
       .describe(
-        'Bits per channel in the files: 8, or 16 as from thermal cameras. Other files are rejected. Default: 8.',
+        'Bits per channel in the files: 8, or 16 as from thermal cameras. Files of another depth are rejected. Default: 8.',
       ),
     divideBy: z
       .number()

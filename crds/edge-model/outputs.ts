@@ -9,10 +9,10 @@ import { LabelPadding, labelPaddingRule } from './padding.ts'
 const Later = z
   .object({
     dataset: ObjectName.describe(
-      "Name of the data set that has the labels, such as inspection results or work orders. It must be in the same DeviceProfile as the campaign's data set. Each of the two must be a sensor's data set, or a table with `time` and a `groupBy` that names the device.",
+      "Name of the data set that has the labels, such as inspection results or work orders. It must be in the same DeviceProfile as the campaign's data set. Each of these two data sets must be either a sensor's readings, or a table with `time` and a `groupBy` that names the device.",
     ),
     withinSeconds: seconds(1, 31_536_000).describe(
-      "How long after a sample's end its label may come. The sample gets the label of the first row that later.dataset has for the same device in this time.",
+      "How many seconds after a sample's end to look for its label in `later.dataset`. With 86400, a sample gets its label from the first row for the same device in the next 24 hours.",
     ),
     label: z
       .string()
@@ -20,7 +20,7 @@ const Later = z
       .max(256)
       .optional()
       .describe(
-        "The label that every row of later.dataset stands for, if that data set lists only events such as failures. Set it instead of the output's `column`.",
+        "Use this if `later.dataset` has no label column, such as a log of failures. With `label: fails`, a sample is labeled fails if the log has a row for its device within `withinSeconds`. Set it instead of the output's `column`.",
       ),
     otherwise: z
       .string()
@@ -75,7 +75,7 @@ const Output = z
       .max(256)
       .optional()
       .describe(
-        "Column that has the label. It replaces the data set's labelColumns. The same column may also be an input. An array's name stands for all its elements.",
+        "Column that has the label. If set, the data set's `labelColumns` is not used. The same column may also be an input. If the column holds an array, each element is a label.",
       ),
     holds: z
       .enum(OUTPUT_KINDS)
@@ -106,7 +106,7 @@ const Output = z
       .meta({ 'x-kubernetes-list-type': 'set' })
       .optional()
       .describe(
-        'Names of the classes, in order from class 0. They are the values of the label column or, for images and recordings, the names of directories. A node rejects rows with any other value. If `below` is set, this list instead names the classes that its thresholds form.',
+        'Names of the classes, in order from class 0. They are the values of the label column or, for images and recordings, the names of directories. A node rejects rows with any other value. If the label is a number that `below` turns into a class, this list only gives those classes their names.',
       ),
     below: z
       .array(z.number().min(-1e15).max(1e15))

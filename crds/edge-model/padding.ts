@@ -22,7 +22,7 @@ export const Padding = LabelPadding.extend({
     .optional()
     .describe("Value to pad with: a token, or a category's index. Default: 0."),
 }).describe(
-  'For a column whose lists differ in length: fills each list at its end, up to a fixed size. This works in JSON lines, Parquet and Arrow files and in inference requests. If the column sets `scale` or `missing`, the added elements count as missing values and are left out of means. In their place, the model gets the value that `missing` imputes, or else a scaled value of 0.',
+  "For a column whose lists differ in length: fills each list at its end, up to a fixed size. This works in JSON lines, Parquet and Arrow files and in inference requests. If the column sets `scale` or `missing`, the added elements count as missing values, so they do not affect the column's mean. For each added element, the model gets the value that `missing` imputes. If `missing` imputes none, the element is 0 after scaling.",
 )
 
 const hasType = (field: string, none: string): string =>

@@ -8,15 +8,18 @@ const Guarantee = z.object({
     .string()
     .max(32)
     .describe(
-      'What the guarantee protects: Nodes, Rows or Groups. If some campaigns on the data set protected nodes and others protected rows or groups, the rounds of both count toward the Rows or Groups entry.',
+      'What the guarantee protects. Nodes: all data of one node. Rows: one row. Groups: all rows of one group, such as a patient. If one campaign on the data set protected nodes and another protected rows, a single Rows entry covers both campaigns. The same holds for Groups.',
     ),
   groupBy: ProtectedColumns,
-  epsilon: z.number().min(0).describe('Total privacy loss of the rounds that the version depends on.'),
-  delta: z.number().min(0).describe('The smallest delta among the campaigns that epsilon covers.'),
+  epsilon: z.number().min(0).describe("Total privacy loss of the version's training on this data set."),
+  delta: z
+    .number()
+    .min(0)
+    .describe('Chance that the bound `epsilon` fails. If campaigns set different deltas, the smallest one.'),
   rounds: z
     .int()
     .min(1)
-    .describe('Rounds that the version depends on. With publish: BestRound, all compared rounds count.'),
+    .describe('Rounds counted in `epsilon`. With `publish: BestRound`, rounds after the best one count too.'),
 })
 
 const Ancestor = z.object({
@@ -26,7 +29,7 @@ const Ancestor = z.object({
     .string()
     .max(32)
     .describe(
-      "Why the version is not covered. Trained: a campaign without a guarantee trained it. Imported: its file may derive from earlier trained versions. OtherUnit: its guarantee protects a different unit than an ancestor's guarantee on the same data set. Unknown: the hub has no record of its training.",
+      'Why the version is not covered. Trained: a campaign without a guarantee trained it. Imported: it was imported after the model had been trained, so its file may contain that training. OtherUnit: it and an ancestor protect different things in the same data set, such as single rows and patients. Unknown: the hub has no record of its training.',
     ),
 })
 
@@ -35,13 +38,13 @@ export const PrivacyStatus = z
     guarantees: z
       .array(Guarantee)
       .max(32)
-      .describe('Total privacy loss of the version and its ancestors, per data set and protected unit.'),
+      .describe('Total privacy loss of the version and its ancestors, for each `dataset` and `protects`.'),
     unprotected: z
       .array(Ancestor)
       .max(8)
       .optional()
       .describe(
-        'Lists the versions whose training the guarantees do not cover, among this version and its ancestors. Only the newest are listed.',
+        'Versions whose training `guarantees` does not cover. The list can name this version and its ancestors, which are the versions that it was trained from. It has at most the newest 8.',
       ),
     metricError: z
       .number()

@@ -23,5 +23,5 @@ export const Quantization = z
       ),
   })
   .describe(
-    "Limits how much worse quantization may make a trained version. It applies only if the source is a quantized .tflite file. The hub compares each trained version's quantized file with its float32 model. If the quantized file is too much worse, devices get the last good file instead. Changing these settings affects only later versions.",
+    "Limits how much worse quantization may make a trained version. It applies only if the source is a quantized .tflite file. The hub compares each trained version's quantized file with its float32 model. If the loss of quality exceeds `worseByAtMost`, devices such as microcontrollers get the last good quantized file instead. Changing these settings affects only later versions.",
   )

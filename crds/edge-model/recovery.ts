@@ -42,7 +42,7 @@ export const Recovery = z
     ),
   )
   .describe(
-    'Your decisions for an EdgeModel that reports `HubDataLost` or `AdoptionRequired`. Each field affects only the UID or the versions that it names, so you can leave it in Git.',
+    'Tells the hub how to continue if it has lost versions (`HubDataLost`), or if versions of an earlier EdgeModel with the same name exist (`AdoptionRequired`). You can leave these fields in Git afterward, because each affects only the UID or the versions that it names.',
   )
 
 export const HistoryStatus = z

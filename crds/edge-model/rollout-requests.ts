@@ -8,11 +8,11 @@ const RequestId = z
   .int()
   .min(0)
   .optional()
-  .describe('The request is carried out once. Change this number to repeat it.')
+  .describe('The hub acts on a retry or promote only once. Change this number to make it act again.')
 
 export const REQUESTS = {
   abort: z
-    .object({ version: VersionNumber.describe('A version that is not yet stable.') })
+    .object({ version: VersionNumber.describe('The version to abort. It must not be stable yet.') })
     .optional()
     .describe(
       'Stops the rollout of a version, and rolls back the nodes that have it. The version stays rejected until you retry or pin it.',
@@ -30,7 +30,7 @@ export const REQUESTS = {
       'Versions that no node may serve. If you list the stable version, all nodes roll back to the previous stable version.',
     ),
   retry: z
-    .object({ version: VersionNumber.describe('A version newer than the stable one.'), id: RequestId })
+    .object({ version: VersionNumber.describe('Must be newer than the stable version.'), id: RequestId })
     .optional()
     .describe(
       'Rolls out a rejected, aborted or skipped version again, from the first step. Its earlier failures and gate measurements are cleared.',
@@ -44,7 +44,7 @@ export const REQUESTS = {
         .max(8)
         .optional()
         .describe(
-          'Number of the step to end, counted from 1. If you omit it or name the last step, the version becomes stable on all nodes.',
+          'The step to end now, counted from 1. If you omit this field or name the last step, the version becomes stable on all nodes.',
         ),
       id: RequestId,
     })

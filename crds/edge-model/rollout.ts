@@ -123,17 +123,17 @@ export const Rollout = z
     maxFailedNodes: countOrPercentage(0)
       .default(0)
       .describe(
-        "How many nodes may fail in a step. If more fail, all nodes roll back. Give a number, or a percentage (rounded down) of the step's nodes. A node fails if it cannot load or serve the version, or performs worse than the gates allow. A step also continues if at most this many nodes disconnect soon after they receive the version.",
+        "How many nodes may fail in a step. If more fail, all nodes roll back. Give a number, or a percentage (rounded down) of the step's nodes. A node fails if it cannot load or serve the version, or performs worse than the gates allow. The same limit applies to nodes that disconnect soon after they receive the version. If more of them disconnect, the step waits.",
       ),
     concurrency: countOrPercentage(1)
       .default('100%')
       .describe(
-        "How many nodes may download a version at the same time. Give a number, or a percentage (rounded up) of the step's nodes. For the stable version, a percentage refers to all serving nodes.",
+        "How many nodes may download a version at the same time. Give a number, or a percentage (rounded up) of the step's nodes. When nodes catch up with the stable version outside a step, it is a percentage of all serving nodes.",
       ),
     progressDeadlineSeconds: seconds(1, 31536000)
       .default(86400)
       .describe(
-        'Seconds after which an unfinished step is reported as stalled. The step still continues if the cause goes away. Time spent waiting does not count if the reason is a pause, a closed window, a confirmation, minReadySeconds or an outage of the hub.',
+        'Seconds after which an unfinished step is reported as stalled. The step still continues if the cause goes away. The clock stops while the rollout is paused or the hub is down. It also stops while nodes wait for one of `windows` to open, for a confirmation, or for `minReadySeconds` to pass.',
       ),
     windows: z
       .array(TimeWindow)
@@ -186,7 +186,7 @@ const StepNode = z.object({
 
 export const RolloutStatus = z
   .object({
-    stableVersion: z.int().min(1).optional().describe('The version that nodes outside the steps serve.'),
+    stableVersion: z.int().min(1).optional().describe('Version on the nodes that no step has reached.'),
     candidateVersion: z.int().min(1).optional().describe('Version being rolled out.'),
     step: z.string().max(16).optional().describe('STEP column: the current step, such as 1/3.'),
     stepStartedAt: z.iso.datetime().optional().describe('When the step began.'),
@@ -205,7 +205,7 @@ export const RolloutStatus = z
       .array(z.int().min(1))
       .max(20)
       .optional()
-      .describe('Versions that wait for a pin, pause or rollout to end. Only the newest will be rolled out.'),
+      .describe('New versions that a pin, pause or other rollout holds up. Only the newest will roll out.'),
     warnings: z
       .array(z.string().max(512))
       .max(20)
@@ -226,9 +226,9 @@ export const RolloutStatus = z
       .optional()
       .describe('Reason for the last rejection or abort. Kept while later versions roll out.'),
     rejection: Rejection.optional().describe(
-      'The rejected version that the condition RolledOut reports, and why it was rejected. If the condition reports none, this is the most recent rejection.',
+      'A rejected version, and why it was rejected. If the condition `RolledOut` is about a rejected version, this is the same version. Otherwise it is the most recently rejected one.',
     ),
     gates: z.array(GateStatus).max(METRICS.length).optional().describe('Gate results for the candidate.'),
-    heldNodes: z.int().min(0).describe('Serving nodes that are held at their current version.'),
+    heldNodes: z.int().min(0).describe('Nodes kept at their version by a hold label or local override.'),
   })
   .describe('Progress of the rollout. Set only with spec.rollout.')

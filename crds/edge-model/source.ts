@@ -21,7 +21,7 @@ export const Source = z
       .boolean()
       .optional()
       .describe(
-        'If true, the file becomes a new version even if it has been a version before. To repeat this, change source.revision.',
+        'If true, the file becomes a new version even if it has been a version before. To import the same file once more, change `source.revision`.',
       ),
   })
   .meta(
@@ -61,7 +61,7 @@ export const SourceStatus = z
 
 export const OriginStatus = z
   .object({
-    type: z.string().max(32).describe('Source, Push or Promotion.'),
+    type: z.string().max(32).describe('Source (a URI), Push (an upload) or Promotion (another EdgeModel).'),
     uri: z
       .string()
       .max(2048)
@@ -83,4 +83,4 @@ export const ImportsStatus = z
     }),
   )
   .max(50)
-  .describe('The first and latest imports, so that a hub that loses its volume does not repeat them.')
+  .describe('The first import and the latest ones. A hub that loses its volume does not repeat these.')

@@ -16,7 +16,7 @@ export const Window = z
       .max(1e9)
       .optional()
       .describe(
-        'Seconds from the start of one window to the start of the next. The starts are aligned to fixed times, so deleting old rows does not shift the windows. If unset, a window starts at every row. If the data has no time column, rows count as one second apart.',
+        'Seconds from the start of one window to the start of the next. Windows start at fixed times, so deleting old rows does not shift them. If unset, a window starts at every row. If the data has no time column, rows count as one second apart.',
       ),
     maximumGapSeconds: z
       .number()

@@ -28,7 +28,7 @@ const Clipping = z
   })
   .meta(validations(...memberRules(CLIPPINGS)))
   .describe(
-    'Limits the influence of one node by scaling large updates down to a maximum norm. The norm is computed over the whole update, including running statistics such as those of BatchNormalization. A late update is clipped to the maximum of the round that it was trained for. Default: no clipping.',
+    'Limits the influence of one node by scaling large updates down to a maximum norm. The norm is computed over the whole update, including running statistics such as those of BatchNormalization. An update that was trained for round 3 and arrives in round 5 is clipped to the norm of round 3. Default: no clipping.',
   )
 
 export const Aggregation = z

@@ -15,12 +15,14 @@ export const Evaluators = z
         'DeviceProfiles in the same namespace that select the evaluators. These nodes and sites never train in this campaign, even if participants.profiles selects them too.',
       ),
     dataset: ObjectName.optional().describe(
-      'Name of the data set in evaluators.profiles. No PrivacyBudget may cover that data set. Default: spec.dataset.',
+      'The data set on which the evaluators score the model, as named in their DeviceProfiles. It must not have a PrivacyBudget. Default: spec.dataset.',
     ),
     chooseRound: z
       .boolean()
       .optional()
-      .describe("If true, spec.until and BestRound use the evaluators' metrics, not the held-out ones."),
+      .describe(
+        "If true, the evaluators' metrics decide when spec.until stops the campaign, and which round is the best. Otherwise, the metrics on the participants' held-out samples decide.",
+      ),
     mustImprove: z
       .boolean()
       .optional()
@@ -67,7 +69,7 @@ export const EvaluatorScores = z
       .boolean()
       .optional()
       .describe(
-        "True if an evaluator sent no score, or if an evaluator's data has changed. In that case, evaluators.chooseRound and evaluators.mustImprove ignore these metrics.",
+        "True if an evaluator sent no score, or if an evaluator's data has changed. The campaign then does not use this round's scores for chooseRound or mustImprove.",
       ),
   })
   .describe('The scores of the nodes that only evaluate.')
@@ -84,7 +86,9 @@ export const EvaluatorsStatus = EvaluatorScores.extend({
   choseRound: z
     .boolean()
     .optional()
-    .describe('True if these scores chose the best or last round. The metrics are then slightly optimistic.'),
+    .describe(
+      "True if the evaluators' scores were used to pick the best round or to decide when to stop (spec.evaluators.chooseRound). The scores are then slightly optimistic.",
+    ),
   skipped: z
     .record(z.string().max(63), z.int().min(0))
     .meta({ maxProperties: 64 })

@@ -54,7 +54,7 @@ const Completion = z
       .max(100)
       .default(3)
       .describe(
-        'Number of attempts that a round gets to reach its quorum. After that, the campaign fails with QuorumNotReached. Accepted updates carry over to the next attempt. If late updates complete the quorum after the last attempt, the round gets one extra attempt to merge them.',
+        'Number of attempts that a round gets to reach its quorum. After that, the campaign fails with QuorumNotReached. Accepted updates carry over to the next attempt. If the last attempt has ended but late updates then fill the quorum, the round gets one extra attempt to merge them.',
       ),
   })
   .prefault({})

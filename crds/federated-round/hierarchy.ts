@@ -42,7 +42,7 @@ const Controller = z
     lostAfterSeconds: seconds(0, 604800)
       .default(60)
       .describe(
-        'Seconds after which an edge controller counts as lost. The time runs while its node is not Ready and the controller is also disconnected from the hub. Kubernetes first needs about 50 s to notice an unreachable node. If the node is deleted, the controller is lost at once. A controller whose pod cannot start, for example in a crash loop, gets the same time but at least a minute. This time to start doubles with each new controller of the zone, up to an hour.',
+        "An edge controller counts as lost once its node has not been Ready, and the hub has not heard from it, for this many seconds. Kubernetes first takes about 50 s to mark an unreachable node as not Ready. If the node is deleted, the controller is lost at once. The field also limits how long a controller's pod may fail to start, for example in a crash loop. That limit is at least a minute, and doubles each time the zone's controller is replaced, up to an hour.",
       ),
     whenLost: z
       .enum(['Replace', 'UseHub'])
@@ -59,7 +59,7 @@ const Zones = z.object({
     "Node label whose value names the node's zone. Nodes without such a value connect directly to the hub. Immutable.",
   ),
   minUpdates: CountOrPercentage.default(1).describe(
-    "Quorum of a zone: a number of updates, or a percentage (rounded up) of the zone's nodes that were selected for the round. The quorum never exceeds the number of these nodes. A zone that misses its quorum at its deadline sends nothing. With lateUpdates Carry or Discount, the zone's updates then count in a later round.",
+    "Quorum of a zone: the updates that it needs, as a number or a percentage. With 50%, a zone that has 5 nodes in the round needs 3 updates. A zone never needs more updates than it has nodes in the round. A zone that misses its quorum at its deadline sends nothing. With lateUpdates Carry or Discount, the zone's updates then count in a later round.",
   ),
   deadlineSeconds: seconds(1, 604799)
     .optional()

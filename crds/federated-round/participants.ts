@@ -16,7 +16,7 @@ const Selection = z
       ),
   })
   .describe(
-    'How each round chooses its nodes. If this field is set, rounds skip the nodes that are expected to miss the deadline. Now and then, a round probes a skipped node: it asks the node again, to see whether it has become faster. A node whose link is too slow is never probed. If unset, the choice is random and includes slow nodes.',
+    'How each round chooses its nodes. If this field is set, rounds skip the nodes that are expected to miss the deadline. Now and then, a round asks a skipped node again, to see whether it has become faster. If this field is unset, the choice is random and includes slow nodes.',
   )
 
 export const Participants = z
@@ -36,7 +36,7 @@ export const Participants = z
       .max(10000)
       .optional()
       .describe(
-        'Maximum number of nodes that are chosen for each round. A round asks more nodes only with overProvision, or when it probes a slow node (see `selection`). With FedBuff, this is the maximum number of nodes that train at once. Default: every matching Ready node.',
+        'Maximum number of nodes that are chosen for each round. overProvision adds spare nodes to this number, and `selection` may add a slow node to test it again. With FedBuff, this is the maximum number of nodes that train at once. Default: every matching Ready node.',
       ),
     overProvision: z
       .number()
@@ -66,7 +66,7 @@ export const Participants = z
       .optional()
       .meta({ 'x-kubernetes-list-type': 'atomic' })
       .describe(
-        'Time windows in which rounds may run. A round starts only if its deadlines for training and evaluation would pass before the window closes. If the whole window is shorter than these deadlines, a round may start at any time in its first half. Windows that touch or overlap count as one. If unset, rounds may run at any time.',
+        "Time windows in which rounds may run. A round starts only if the window stays open long enough for the round's training and evaluation deadlines. If even the whole window is too short for that, a round may start in the first half of the window. Windows that touch or overlap count as one. If unset, rounds may run at any time.",
       ),
   })
   .meta(

@@ -16,16 +16,16 @@ export const GuaranteeStatus = z
   .object({
     type: z.string().max(32).describe('What is protected: Nodes, Rows, or Groups (if rows.groupBy is set).'),
     groupBy: ProtectedColumns,
-    spentEpsilon: z.number().min(0).describe('Privacy loss (epsilon) of the spent rounds, rounded up.'),
+    spentEpsilon: z.number().min(0).describe('Privacy loss (epsilon) of the rounds so far, rounded up.'),
     spentRounds: count(
-      'Number of rounds spent so far. With type Nodes, a round is spent when the hub merges it. Otherwise, it is spent when the hub assigns it to the nodes.',
+      'Number of rounds that count toward spentEpsilon. With type Nodes, a round counts once the hub merges it. With Rows or Groups, it counts once the hub assigns it to the nodes.',
     ),
     epsilon: z.number().describe("The spec's epsilon: the privacy loss after maxRounds rounds."),
     delta: z.number().describe("The spec's delta. It applies to both epsilon and spentEpsilon."),
     noiseMultiplier: z
       .number()
       .describe(
-        'Standard deviation of the noise, as a multiple of the clipping norm. Type Nodes adds the noise once per round, and the other types in each training step.',
+        'Standard deviation of the noise, as a multiple of the clipping norm. With type Nodes, the noise is added once per round. With Rows or Groups, it is added in each training step.',
       ),
   })
   .describe(

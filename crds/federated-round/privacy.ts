@@ -16,18 +16,18 @@ const Rows = z
       .max(1)
       .optional()
       .describe(
-        "Share of a node's samples (or groups) that each training step uses. A round has training.epochs / samplingRate steps. All nodes divide a step's summed gradients by the same number, training.batchSize. A node with more samples therefore changes the model more. Unlike minRows, this field requires no minimum number of samples.",
+        "Share of a node's samples (or groups) that each training step uses. A round has training.epochs / samplingRate steps. A node with more samples changes the model more, because every node divides the sum of a step's gradients by the same training.batchSize. Set either this field or minRows. With samplingRate, a node needs no minimum number of samples.",
       ),
     groupBy: BOUNDS.groupBy
       .meta({ 'x-kubernetes-list-type': 'atomic' })
       .optional()
       .describe(
-        "Columns that identify a group of rows, such as a patient's ID. The guarantee then protects all of a group's rows on a node, instead of one row. The list must equal the data set's groupBy, and requires samplingRate. The campaign's metric is then a mean over groups.",
+        "Columns that identify a group of rows, such as a patient's ID. The guarantee then protects all of a group's rows on a node, instead of one row. The campaign's metric becomes a mean over groups. List the same columns as in the data set's groupBy, and set samplingRate too.",
       ),
     minRows: BOUNDS.minRows
       .optional()
       .describe(
-        'An older alternative to samplingRate. The noise is computed as if every node had this many training samples, not counting held-out ones. A node with fewer samples fails with DatasetTooSmall. A higher value needs less noise.',
+        'Number of training samples that every node must have, not counting held-out ones. The noise is calibrated for this number. A node with fewer samples fails with DatasetTooSmall. A higher value needs less noise. This field is an older alternative to samplingRate.',
       ),
   })
   .meta(
@@ -65,7 +65,7 @@ const Guarantee = z
     maxMetric: BOUNDS.norm
       .optional()
       .describe(
-        'Noise can hide only a bounded metric, so each value that the metric averages is clamped to the range from 0 to maxMetric. A campaign with a guarantee reports only one metric. Without maxMetric, it reports accuracy. With maxMetric, it reports until.metric, or loss if spec.until is unset.',
+        'Upper bound for a metric that has none of its own, such as loss. Noise can hide only bounded values: with a maxMetric of 5, a loss of 8 enters the mean as 5, and a negative one as 0. A campaign with a guarantee reports only one metric. Without maxMetric, it reports accuracy. With maxMetric, it reports until.metric, or loss if spec.until is unset.',
       ),
     rows: Rows.optional(),
   })

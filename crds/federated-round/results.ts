@@ -67,7 +67,7 @@ export const EvaluationStatus = z
       .meta({ maxProperties: 16 })
       .optional()
       .describe(
-        'Maps each reason to the number of nodes that sent no statistics for metrics such as macroF1. The reasons are TooFewSamples, NotFinite, Inconsistent, NotSent, Invalid, NotSupported, NoPredictions and Other.',
+        'Number of nodes that metrics such as macroF1 leave out, by reason. These nodes did not send the counts and sums that such metrics need. The reasons are TooFewSamples, NotFinite, Inconsistent, NotSent, Invalid, NotSupported, NoPredictions and Other.',
       ),
     baseline: Baseline.optional().describe('A trivial predictor that the model should beat.'),
     classes: z.array(ClassMetrics).max(MAX_CLASSES).optional().describe('Metrics of the first 100 classes.'),
@@ -81,7 +81,7 @@ export const EvaluationStatus = z
       .number()
       .optional()
       .describe(
-        "A sample whose anomaly score is above this threshold is an anomaly. The threshold estimates the EdgeModel's anomalyQuantile of the held-out scores, and is at most 0.6 % too high.",
+        "A sample whose anomaly score is above this threshold is an anomaly. If the EdgeModel's anomalyQuantile is 0.99, the threshold is the 99th percentile of the held-out samples' scores. It is an estimate, and at most 0.6 % too high.",
       ),
     notes: z
       .array(z.string().max(512))
@@ -90,7 +90,7 @@ export const EvaluationStatus = z
       .describe('Metrics that are undefined or omitted, and why.'),
   })
   .describe(
-    'Detailed results of the newest evaluated round. If the campaign published an earlier round, because that was the best round or training diverged after it, this field describes the published round.',
+    'Detailed results of the newest evaluated round. If the campaign published an earlier round instead, such as the best one or the last before training diverged, this field describes that round.',
   )
 export type EvaluationStatus = z.output<typeof EvaluationStatus>
 

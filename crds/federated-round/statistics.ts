@@ -115,7 +115,7 @@ const ColumnResult = z.object({
     .number()
     .optional()
     .describe(
-      'Mean of the values. Omitted, as is `deviation`, if withheldFromMean is more than half of the values.',
+      'Mean of the values. Omitted, like `deviation`, if nodes withheld over half of them (withheldFromMean).',
     ),
   deviation: z.number().optional().describe('Sample standard deviation.'),
   withheldFromMean: count(

@@ -49,7 +49,7 @@ const ZoneStatus = z.object({
   epoch: z
     .int()
     .min(0)
-    .describe('How often a controller was placed in this zone. All but the latest controller are ignored.'),
+    .describe('Number of edge controllers that this zone has had. Only the newest one is used.'),
   placedAt: z.iso.datetime().optional().describe("When the zone's latest controller was placed."),
   received: z.int().min(0).describe('Updates that the controller has accepted in the current round.'),
   wanted: z.int().min(0).describe('Nodes of the zone selected for the current round.'),
@@ -69,7 +69,9 @@ const TrainedOn = z.object({
   message: z
     .string()
     .max(512)
-    .describe("The first listed node's error, or its step time and the ONNX operators that its GPU lacks."),
+    .describe(
+      'Details from the first node in `nodes`: why it cannot use a GPU, or how long a training step takes on its GPU and CPU. Also lists the ONNX operators that fall back to the CPU.',
+    ),
 })
 
 export const FederatedRoundStatus = z
@@ -117,7 +119,7 @@ export const FederatedRoundStatus = z
       .min(0)
       .optional()
       .describe(
-        'Seconds of waiting that already count toward startDeadlineSeconds, not including the time since waitingSince. Waiting for a time window, a data allowance or battery charge does not count.',
+        'Seconds of spec.startDeadlineSeconds that were used up before the time in waitingSince. Waiting for a time window, a data allowance or battery charge does not count.',
       ),
     nextStart: z.iso
       .datetime()
@@ -131,7 +133,7 @@ export const FederatedRoundStatus = z
       .max(32)
       .optional()
       .describe(
-        'METRIC column: the metric of the last finished round. If the campaign published an earlier round, because that was the best round or training diverged after it, the column shows the published round.',
+        'METRIC column: the metric of the last finished round. If the campaign published an earlier round instead, such as the best one, the column shows the metric of that round.',
       ),
     metricName: z.string().max(63).optional().describe('Name of the metric in the METRIC column.'),
     metricCoverage: CoverageColumn,
@@ -196,7 +198,9 @@ export const FederatedRoundStatus = z
       .string()
       .max(32)
       .optional()
-      .describe('ZONES column: zones whose controller accepts updates, out of those with eligible nodes.'),
+      .describe(
+        'ZONES column: 2/3 means that 3 zones have eligible nodes, and that 2 of them have an edge controller that accepts updates.',
+      ),
     tiers: z
       .array(ZoneStatus)
       .max(MAX_ZONES)
@@ -209,7 +213,7 @@ export const FederatedRoundStatus = z
       .max(10)
       .optional()
       .describe(
-        'Cases in which a node sent a second, different update after its first was accepted, newest first. A node is listed at most once per round.',
+        'Updates that the hub refused because it had already accepted a different update from the same node for that round. The newest comes first. A node is listed at most once per round.',
       ),
     conditions: withDetails(CampaignDetails)
       .optional()

@@ -39,7 +39,7 @@ export const SurveyStatus = z
     columns: z.array(SurveyedColumn).max(MAX_SURVEY_COLUMNS).describe('The first 100 input columns.'),
     label: SurveyedColumn.pick({ mean: true, deviation: true, coarseNodes: true })
       .optional()
-      .describe("Statistics of the labels. Set only if the EdgeModel's output has the scale Standard."),
+      .describe('Statistics of the labels. Set only if the EdgeModel scales its output with Standard.'),
     classes: z
       .array(
         z.object({

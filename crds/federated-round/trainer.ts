@@ -40,7 +40,7 @@ const TrainerMetric = z
         'The name under which the trainer reports the metric, such as eval_acc. If the name has spaces or brackets, also set reportAs.',
       ),
     reportAs: AnyMetricName.optional().describe(
-      'The name under which Tributary shows the metric in the status and in published versions. until.metric uses this name too. Choose a built-in name, such as accuracy, or your own. Several entries may have the same reportAs: for example, both train_loss and eval_loss can be shown as loss. If the trainer reports both at once, the earlier entry in this list counts. Default: the value of `name`.',
+      'The name under which Tributary shows the metric in the status and in published versions. Use this name in until.metric too. Choose a built-in name, such as accuracy, or your own. Several entries may have the same reportAs: for example, both train_loss and eval_loss can be shown as loss. If one report has both values, Tributary uses the one that comes first in `metrics`. Default: the value of `name`.',
     ),
     scale: z
       .number()
@@ -107,12 +107,12 @@ const ContainerTrainer = z
       .meta({ 'x-kubernetes-list-type': 'atomic' })
       .default(DEFAULT_RUNNING_STATE)
       .describe(
-        `Names of tensors that hold running statistics, with * as a wildcard. The hub averages these tensors exactly: they are not compressed, and no server optimizer applies to them. It does the same for tensors that the model's file marks as buffers. Default: ${DEFAULT_RUNNING_STATE.join(' and ')}.`,
+        `Names of tensors that hold running statistics, with * as a wildcard. The hub only averages these tensors, without compression or a server optimizer. Tensors that the model's file marks as buffers need not be listed. Default: ${DEFAULT_RUNNING_STATE.join(' and ')}.`,
       ),
     startTimeoutSeconds: seconds(1, 86400)
       .default(DEFAULT_START_TIMEOUT_SECONDS)
       .describe(
-        "Seconds that the trainer may take to ask for its next task, for example because it is still loading. After that, its node fails the round. The node never waits for more than 80% of the round's deadline.",
+        "Seconds that a node waits for the trainer to start and ask for its next task. After that, the node fails the round. Raise the value if your trainer loads slowly. The wait is capped at 80% of the round's deadline.",
       ),
     taskTimeoutSeconds: seconds(1, 2_000_000)
       .optional()

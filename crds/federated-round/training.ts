@@ -53,7 +53,7 @@ export const Training = z
       .max(1000)
       .default(1)
       .describe(
-        "Number of passes over a node's training samples in each round. With a privacy guarantee of type Rows, one pass is 1 / samplingRate steps. If that guarantee sets minRows instead, one pass is minRows samples.",
+        "Number of passes over a node's training samples in each round. With a privacy guarantee of type Rows, one pass is 1 / samplingRate steps. If the guarantee has minRows instead of samplingRate, one pass uses minRows samples.",
       ),
     classWeights: z
       .enum(['Equal', 'Balanced', 'SquareRoot'])
@@ -65,7 +65,7 @@ export const Training = z
       .boolean()
       .optional()
       .describe(
-        "classWeights inflate the scores of rare classes. If this field is true, each version's metadata stores a weight per class that says by how much. `tributary predict`, a simulation's charts and twins use the stored weights to correct the scores to real probabilities. The predicted class does not change, and agents still return uncorrected scores. To measure the weights, the hub needs histograms of the nodes' held-out scores, as it does for the metric auc. The stored weights reveal each class's share of the data.",
+        "Lets you turn the model's scores into real probabilities. Training with `classWeights` inflates the scores of rare classes. If this field is true, each version stores a weight per class that measures this inflation. Twins, `tributary predict` and the charts of a simulation use these weights to correct the scores. The predicted class does not change, and agents still return uncorrected scores. To measure the weights, the hub collects histograms of the scores on each node's held-out samples. The stored weights reveal each class's share of the data.",
       ),
     augmentation: Augmentation.optional(),
     gradientClipping: z
@@ -78,7 +78,7 @@ export const Training = z
       .max(512)
       .optional()
       .describe(
-        'The model output to train and evaluate. Optional if the model has only one. Training does not change the parameters that only other outputs use, and published versions keep all outputs. With loss.type Model, this field names the output that the metrics are computed from.',
+        'The model output to train and evaluate. Optional if the model has only one. Parameters that do not affect this output are not trained. Published versions keep all outputs. With loss.type Model, this field names the output that the metrics are computed from.',
       ),
     frozenParameters: z
       .array(z.string().min(1).max(256))
@@ -104,7 +104,7 @@ export const Training = z
       .max(65536)
       .default(32)
       .describe(
-        "Samples per optimizer step. If privacy.guarantee.rows.samplingRate is set, that rate decides the size of a batch, and batchSize only divides the batch's summed gradients. In that case, set batchSize to samplingRate times an average node's number of training samples (or groups).",
+        'Samples per optimizer step. With privacy.guarantee.rows.samplingRate, batches vary in size, and each step divides the sum of its gradients by batchSize. In that case, set batchSize to the expected size of a batch: 150 if samplingRate is 0.15 and an average node has 1,000 training samples (or groups).',
       ),
     threads: z
       .int()
@@ -112,7 +112,7 @@ export const Training = z
       .max(64)
       .default(1)
       .describe(
-        'CPU threads per training pod. Request as many CPUs in template.resources. If a training step takes long enough, each thread processes a part of the batch. In three cases, the threads instead share the work of each ONNX operator, which is less effective: gradientClipping is set, memory is short, or a model for tables trains BatchNormalization. Results are bit-identical for the same thread count and processor type, but differ between x64 and ARM64.',
+        'CPU threads per training pod. Request as many CPUs in template.resources. More threads help most if a training step takes a millisecond or more. They help less if gradientClipping is set, if memory is short, or if a model for tables trains BatchNormalization. Results are bit-identical for the same thread count and processor type, but differ between x64 and ARM64.',
       ),
     device: Device.optional().describe(
       'Accelerator to train on. GPU: nodes without a working GPU fail. Auto: each node benchmarks both and uses the faster. Request a GPU with template.resources and template.runtimeClassName. Default: CPU.',
@@ -163,7 +163,7 @@ export const Evaluation = z
       .enum(['Tail', 'Random', 'Stratified', 'Groups'])
       .default('Tail')
       .describe(
-        "Which rows are held out. Tail: the last rows, or the newest if there is a time column. Time series need this split. Random: rows drawn with the seed. Stratified: like Random, but the same fraction of each class. It needs one class label per sample, and does not work with time windows or with data that is reread in each round. Groups: whole groups, such as patients, drawn with the seed. It needs the data set's groupBy, and does not work with data that is reread.",
+        "Which rows are held out. Tail: the last rows, or the newest if there is a time column. Time series need this split. Random: rows drawn with the seed. Stratified: like Random, but the same fraction of each class. Stratified needs one class label per sample. Groups: whole groups, such as patients, drawn with the seed. Groups needs the data set's groupBy. Use Tail for sensors and for tables that are reread in each round. docs/kinds/deviceprofile.md#held-out-samples compares the splits.",
       ),
     metrics: z
       .array(MetricName)
@@ -172,7 +172,7 @@ export const Evaluation = z
       .meta({ 'x-kubernetes-list-type': 'set' })
       .optional()
       .describe(
-        "Metrics to compute, in addition to until.metric. docs/kinds/federatedround.md#metrics defines them. Default: all that suit the model, except auc and averagePrecision. A container trainer must send statistics, such as counts and sums, from which the hub computes these metrics. Nodes forward a trainer's statistics only if this field is set.",
+        'Metrics to compute, in addition to until.metric. docs/kinds/federatedround.md#metrics defines them. Default: all that suit the model, except auc and averagePrecision. With a container trainer, the hub computes these metrics from counts and sums that your trainer must send. Those counts and sums leave the node only if this field is set.',
       ),
     deadlineSeconds: seconds(1, 86400)
       .default(120)

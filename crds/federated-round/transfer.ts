@@ -51,7 +51,7 @@ export const Transfer = z
       .meta(validations(rule('self >= 0.001', 'must be from 0.001 to 1')))
       .optional()
       .describe(
-        "Share of a node's bandwidth that the campaign may use. The node's DeviceProfile declares that bandwidth. All of a node's uploads together get this share of the upload rate. Each download gets this share of the download rate. The limit is never below 1 KiB/s. An edge controller has the same limit as its node. If that node does not train, the controller has the lowest limit in its zone. Unlimited if unset.",
+        "Share of a node's bandwidth that the campaign may use. The node's DeviceProfile declares that bandwidth. All of a node's uploads together get this share of the upload rate. Each download gets this share of the download rate. The limit is never below 1 KiB/s. An edge controller gets the limit of the node that it runs on. On a node that does not train, it gets the lowest limit among the zone's nodes. Unlimited if unset.",
       ),
   })
   .prefault({})

@@ -27,7 +27,7 @@ export const PrivacyBudgetSpec = z
     ),
     epsilon: z.number().gt(0).max(1000).describe('Limit of the privacy loss of all campaigns together.'),
     delta: BOUNDS.delta.describe(
-      "Probability that the privacy loss exceeds epsilon. The operator computes the campaigns' total epsilon for this delta.",
+      "Accepted probability that the privacy loss exceeds `epsilon`. The operator uses this value, not each campaign's own delta, to compute the total privacy loss.",
     ),
   })
   .meta(
@@ -84,7 +84,7 @@ const Entry = z.object({
     .max(64)
     .optional()
     .describe(
-      "For type Nodes: ID of the hub's run that may merge lastRound. The ID changes when the hub restarts. A merge by another run is charged again.",
+      'For type Nodes: ID of the hub process that was allowed to merge the round in lastRound. A restarted hub has a new ID. If it merges that round again, the round is charged again.',
     ),
   closed: z
     .enum(['Settled', 'Unconfirmed'])
@@ -109,7 +109,7 @@ const Folded = z
       .max(ORDERS.length)
       .describe('Privacy loss of the combined entries, as Rényi divergences of 75 orders from 2 to 1024.'),
   })
-  .describe('Old closed entries, combined into one exact total. The 64 newest closed ones stay in `entries`.')
+  .describe('Exact total of old campaigns that have ended. The 64 newest ended ones stay in `entries`.')
 
 export const Account = z
   .object({

@@ -38,10 +38,10 @@ export const ProfileDetails = z.object({
 })
 
 export const ParticipantDetails = z.object({
-  cause: Cause.describe('The reason of a pod that cannot run, such as ImagePullBackOff.'),
-  isOffline: z.boolean().optional().describe('Whether the node is not Ready, rather than unschedulable.'),
+  cause: Cause.describe('Why the pod or its trainer fails, such as ImagePullBackOff.'),
+  isOffline: z.boolean().optional().describe('True if the node is not Ready; false if unschedulable.'),
   isSite: z.boolean().optional().describe('Whether the node is a Site, which has no pods.'),
-  hasTrainerLog: z.boolean().optional().describe("Whether the message points to a container trainer's pod."),
+  hasTrainerLog: z.boolean().optional().describe("True if the container trainer's log has the details."),
 })
 export type ParticipantDetails = z.infer<typeof ParticipantDetails>
 
@@ -49,7 +49,12 @@ export type ProblemDetails = z.infer<typeof CampaignDetails> & z.infer<typeof Pr
 
 export const Rejection = z.object({
   version: z.int().describe('The rejected version.'),
-  reason: z.string().max(63).describe('GateFailed, NodesFailed, Aborted, Rejected or Restored.'),
+  reason: z
+    .string()
+    .max(63)
+    .describe(
+      'Why the version was rejected. GateFailed: it failed a gate. NodesFailed: more nodes failed than `maxFailedNodes` allows. Aborted: `spec.rollout.abort` named it. Rejected: `spec.rollout.reject` listed it. Restored: it was rejected before the hub was restored, and the original reason is lost. Restored is also the reason for a lost version that `spec.recovery.skipVersions` lists.',
+    ),
   gate: z.string().max(63).optional().describe('Metric of the failed gate.'),
 })
 export type Rejection = z.infer<typeof Rejection>

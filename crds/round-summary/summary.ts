@@ -10,7 +10,7 @@ import { EvaluatorScores } from '../federated-round/evaluators.ts'
 export const Late = z
   .object({
     counted: count('Number of updates that were trained for an earlier round but count in this one.'),
-    dropped: count('Number of nodes whose update came too late to count, or was still being trained then.'),
+    dropped: count('Number of nodes whose update, finished or not, was dropped because it was too late.'),
   })
   .optional()
   .describe('Late updates. Omitted if there are none.')
@@ -29,7 +29,7 @@ export const Spread = z
 export const RoundSummary = z.object({
   round: z.int().min(1).describe('Round number, from 1.'),
   attempts: z.int().min(2).optional().describe('Attempts that the round took, if more than one.'),
-  updates: count("Number of merged updates. An Evaluation or Statistics task counts the nodes' results."),
+  updates: count('Number of merged updates. In Evaluation and Statistics tasks, the number of results.'),
   wanted: count(
     'Number of updates that the round expected, normally one per selected node. With overProvision, it expected perRound updates. With FedBuff, it expected bufferSize updates.',
   ),
@@ -49,7 +49,7 @@ export const RoundSummary = z.object({
     'The metrics other than loss that container trainers sent with their updates. Each is a mean over the nodes, weighted by samples.',
   ),
   receivedMetrics: Metrics.optional().describe(
-    'The metrics that container trainers measured before they trained, as NVFlare scripts do. Each is a mean over the nodes. They describe the model that the nodes received, which is older for a late update.',
+    'Metrics of the model that the nodes received, before they trained it. Only container trainers report them, such as NVFlare scripts. Each is a mean over the nodes. A node whose update was late measured the model of an earlier round.',
   ),
   cutOff: z
     .int()
@@ -58,7 +58,7 @@ export const RoundSummary = z.object({
     .describe(
       'Number of nodes that were still training when the round closed because it had enough updates. Omitted if there are none.',
     ),
-  spread: Spread.optional().describe('How the main metric and best.metricName vary between the nodes.'),
+  spread: Spread.optional().describe('How the metrics in metricName and best.metricName vary by node.'),
   startedAt: z.iso.datetime().optional().describe("Start of the round's first attempt."),
   completedAt: z.iso.datetime().describe('Time the round completed.'),
   bytesUp: count("Bytes of the merged updates, as sent to the hub. A zone's sum is one update.").optional(),

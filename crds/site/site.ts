@@ -27,10 +27,10 @@ const SiteCampaignStatus = z.object({
   namespace: text(63, 'Namespace of the FederatedRound.'),
   name: text(253, 'Name of the FederatedRound.'),
   uid: text(64, 'UID of the FederatedRound.'),
-  terms: text(71, 'Digest of the campaign settings to which `state` applies.'),
+  terms: text(71, 'Hash of the settings offered to the site. If they change, the site must answer again.'),
   state: z
     .enum(['Offered', 'AwaitingApproval', 'Accepted', 'Refused'])
-    .describe('Offered until the site answers. Its answer is AwaitingApproval, Accepted or Refused.'),
+    .describe("The site's answer: AwaitingApproval, Accepted or Refused. Offered means no answer yet."),
   since: z.iso.datetime().describe('When the state began.'),
   message: text(512, 'Why the site has refused, or why its training process is not running.').optional(),
   identityKey: text(43, "The site's public key for secure aggregation in this campaign.").optional(),

@@ -129,7 +129,7 @@ spec:
                           message: "must be a name: lower-case letters, digits, - and ."
                           messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
                     copyOf:
-                      description: The campaign that automatic retraining copied to create this one.
+                      description: For an automatic retraining, the campaign used as its template.
                       type: string
                       maxLength: 253
                       x-kubernetes-validations:
@@ -190,7 +190,7 @@ spec:
                   type: string
                   maxLength: 63
                 metricCoverage:
-                  description: "COVERAGE column: nodes that METRIC covers, out of all eligible nodes. Omitted if it covers all."
+                  description: "COVERAGE column: 3/4 means that METRIC comes from 3 of 4 eligible nodes. Omitted if from all."
                   type: string
                   maxLength: 32
                 baseVersion:
@@ -253,7 +253,7 @@ spec:
                       updates:
                         type: integer
                         minimum: 0
-                        description: Number of merged updates. An Evaluation or Statistics task counts the nodes' results.
+                        description: Number of merged updates. In Evaluation and Statistics tasks, the number of results.
                       wanted:
                         type: integer
                         minimum: 0
@@ -278,7 +278,7 @@ spec:
                           dropped:
                             type: integer
                             minimum: 0
-                            description: Number of nodes whose update came too late to count, or was still being trained then.
+                            description: Number of nodes whose update, finished or not, was dropped because it was too late.
                         required:
                           - counted
                           - dropped
@@ -293,7 +293,8 @@ spec:
                         type: number
                         minimum: 0
                       coverage:
-                        description: How many nodes the metrics cover. Omitted if they cover all. Older hubs never set it.
+                        description: How many nodes the metrics cover. Omitted if they cover all. A hub of an older release never sets
+                          this field.
                         type: object
                         properties:
                           nodes:
@@ -303,7 +304,7 @@ spec:
                           eligible:
                             type: integer
                             minimum: 0
-                            description: Nodes that match the campaign, even if it never asked them.
+                            description: Nodes that match the campaign, whether selected or not.
                         required:
                           - nodes
                           - eligible
@@ -329,8 +330,8 @@ spec:
                             maxProperties: 64
                             description: Metrics of the merged model on the samples of all evaluators together.
                           partial:
-                            description: True if an evaluator sent no score, or if an evaluator's data has changed. In that case,
-                              evaluators.chooseRound and evaluators.mustImprove ignore these metrics.
+                            description: True if an evaluator sent no score, or if an evaluator's data has changed. The campaign then does
+                              not use this round's scores for chooseRound or mustImprove.
                             type: boolean
                         required:
                           - nodes
@@ -359,7 +360,7 @@ spec:
                         description: Mean of the nodes' loss while training, weighted by samples.
                         type: number
                       spread:
-                        description: How the main metric and best.metricName vary between the nodes.
+                        description: How the metrics in metricName and best.metricName vary by node.
                         maxItems: 32
                         type: array
                         items:
@@ -442,12 +443,12 @@ spec:
                     spentEpsilon:
                       type: number
                       minimum: 0
-                      description: Privacy loss (epsilon) of the spent rounds, rounded up.
+                      description: Privacy loss (epsilon) of the rounds so far, rounded up.
                     spentRounds:
                       type: integer
                       minimum: 0
-                      description: Number of rounds spent so far. With type Nodes, a round is spent when the hub merges it.
-                        Otherwise, it is spent when the hub assigns it to the nodes.
+                      description: Number of rounds that count toward spentEpsilon. With type Nodes, a round counts once the hub
+                        merges it. With Rows or Groups, it counts once the hub assigns it to the nodes.
                     epsilon:
                       type: number
                       description: "The spec's epsilon: the privacy loss after maxRounds rounds."
@@ -456,8 +457,8 @@ spec:
                       description: The spec's delta. It applies to both epsilon and spentEpsilon.
                     noiseMultiplier:
                       type: number
-                      description: Standard deviation of the noise, as a multiple of the clipping norm. Type Nodes adds the noise
-                        once per round, and the other types in each training step.
+                      description: Standard deviation of the noise, as a multiple of the clipping norm. With type Nodes, the noise
+                        is added once per round. With Rows or Groups, it is added in each training step.
                   required:
                     - type
                     - spentEpsilon
@@ -481,7 +482,8 @@ spec:
                       maxProperties: 64
                       description: All scalar metrics.
                     coverage:
-                      description: How many nodes the metrics cover. Omitted if they cover all. Older hubs never set it.
+                      description: How many nodes the metrics cover. Omitted if they cover all. A hub of an older release never sets
+                        this field.
                       type: object
                       properties:
                         nodes:
@@ -491,7 +493,7 @@ spec:
                         eligible:
                           type: integer
                           minimum: 0
-                          description: Nodes that match the campaign, even if it never asked them.
+                          description: Nodes that match the campaign, whether selected or not.
                       required:
                         - nodes
                         - eligible
@@ -540,8 +542,8 @@ spec:
                       maxProperties: 64
                       description: Metrics of the merged model on the samples of all evaluators together.
                     partial:
-                      description: True if an evaluator sent no score, or if an evaluator's data has changed. In that case,
-                        evaluators.chooseRound and evaluators.mustImprove ignore these metrics.
+                      description: True if an evaluator sent no score, or if an evaluator's data has changed. The campaign then does
+                        not use this round's scores for chooseRound or mustImprove.
                       type: boolean
                     round:
                       type: integer
@@ -561,7 +563,8 @@ spec:
                       description: Whether the round beats the starting version on metricName. Unset if either has no score.
                       type: boolean
                     choseRound:
-                      description: True if these scores chose the best or last round. The metrics are then slightly optimistic.
+                      description: True if the evaluators' scores were used to pick the best round or to decide when to stop
+                        (spec.evaluators.chooseRound). The scores are then slightly optimistic.
                       type: boolean
                     skipped:
                       description: Number of rows or samples that the evaluators skipped, by reason, as in status.data.skipped.
@@ -604,7 +607,8 @@ spec:
                       type: number
                       minimum: 0
                     coverage:
-                      description: How many nodes the metrics cover. Omitted if they cover all. Older hubs never set it.
+                      description: How many nodes the metrics cover. Omitted if they cover all. A hub of an older release never sets
+                        this field.
                       type: object
                       properties:
                         nodes:
@@ -614,7 +618,7 @@ spec:
                         eligible:
                           type: integer
                           minimum: 0
-                          description: Nodes that match the campaign, even if it never asked them.
+                          description: Nodes that match the campaign, whether selected or not.
                       required:
                         - nodes
                         - eligible
@@ -712,8 +716,8 @@ spec:
                             minimum: 0
                             description: Number of missing values.
                           mean:
-                            description: Mean of the values. Omitted, as is `deviation`, if withheldFromMean is more than half of the
-                              values.
+                            description: Mean of the values. Omitted, like `deviation`, if nodes withheld over half of them
+                              (withheldFromMean).
                             type: number
                           deviation:
                             description: Sample standard deviation.
@@ -822,8 +826,8 @@ spec:
                                   minimum: 0
                                   description: Number of missing values.
                                 mean:
-                                  description: Mean of the values. Omitted, as is `deviation`, if withheldFromMean is more than half of the
-                                    values.
+                                  description: Mean of the values. Omitted, like `deviation`, if nodes withheld over half of them
+                                    (withheldFromMean).
                                   type: number
                                 deviation:
                                   description: Sample standard deviation.
@@ -884,8 +888,8 @@ spec:
                     omittedZones:
                       type: integer
                       minimum: 0
-                      description: Number of zones that the task had statistics for. The record omits all statistics of zones,
-                        because a zone may be a single node.
+                      description: Number of zones whose statistics were left out. A record never keeps statistics per zone, because
+                        they could describe a single node.
                     omittedGroups:
                       type: integer
                       minimum: 0

@@ -714,8 +714,8 @@ spec:
                               - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                                 message: operators In and NotIn require values; Exists and DoesNotExist must have none
                     perRound:
-                      description: "Maximum number of nodes that are chosen for each round. A round asks more nodes only with
-                        overProvision, or when it probes a slow node (see `selection`). With FedBuff, this is
+                      description: "Maximum number of nodes that are chosen for each round. overProvision adds spare nodes to this
+                        number, and `selection` may add a slow node to test it again. With FedBuff, this is
                         the maximum number of nodes that train at once. Default: every matching Ready node."
                       type: integer
                       minimum: 1
@@ -738,10 +738,10 @@ spec:
                           enum:
                             - Random
                             - Utility
-                      description: "How each round chooses its nodes. If this field is set, rounds skip the nodes that are expected
-                        to miss the deadline. Now and then, a round probes a skipped node: it asks the node
-                        again, to see whether it has become faster. A node whose link is too slow is never
-                        probed. If unset, the choice is random and includes slow nodes."
+                      description: How each round chooses its nodes. If this field is set, rounds skip the nodes that are expected
+                        to miss the deadline. Now and then, a round asks a skipped node again, to see whether
+                        it has become faster. If this field is unset, the choice is random and includes slow
+                        nodes.
                     minCharge:
                       description: Minimum charge that a node on battery needs to take part in a round, such as 40%.
                       type: string
@@ -785,9 +785,9 @@ spec:
                       description: Lets nodes take part again that were excluded because they reached maxRefusals.
                     windows:
                       x-kubernetes-list-type: atomic
-                      description: Time windows in which rounds may run. A round starts only if its deadlines for training and
-                        evaluation would pass before the window closes. If the whole window is shorter than
-                        these deadlines, a round may start at any time in its first half. Windows that touch
+                      description: Time windows in which rounds may run. A round starts only if the window stays open long enough
+                        for the round's training and evaluation deadlines. If even the whole window is too
+                        short for that, a round may start in the first half of the window. Windows that touch
                         or overlap count as one. If unset, rounds may run at any time.
                       minItems: 1
                       maxItems: 8
@@ -853,8 +853,8 @@ spec:
                       description: DeviceProfiles in the same namespace that select the evaluators. These nodes and sites never
                         train in this campaign, even if participants.profiles selects them too.
                     dataset:
-                      description: "Name of the data set in evaluators.profiles. No PrivacyBudget may cover that data set. Default:
-                        spec.dataset."
+                      description: "The data set on which the evaluators score the model, as named in their DeviceProfiles. It must
+                        not have a PrivacyBudget. Default: spec.dataset."
                       type: string
                       maxLength: 253
                       x-kubernetes-validations:
@@ -862,7 +862,8 @@ spec:
                           message: "must be a name: lower-case letters, digits, - and ."
                           messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
                     chooseRound:
-                      description: If true, spec.until and BestRound use the evaluators' metrics, not the held-out ones.
+                      description: If true, the evaluators' metrics decide when spec.until stops the campaign, and which round is
+                        the best. Otherwise, the metrics on the participants' held-out samples decide.
                       type: boolean
                     mustImprove:
                       description: If true, a round is published only if it beats the version that the campaign started from. Both
@@ -906,9 +907,9 @@ spec:
                     maxAttempts:
                       default: 3
                       description: "Number of attempts that a round gets to reach its quorum. After that, the campaign fails with
-                        QuorumNotReached. Accepted updates carry over to the next attempt. If late updates
-                        complete the quorum after the last attempt, the round gets one extra attempt to merge
-                        them. Default: 3."
+                        QuorumNotReached. Accepted updates carry over to the next attempt. If the last attempt
+                        has ended but late updates then fill the quorum, the round gets one extra attempt to
+                        merge them. Default: 3."
                       type: integer
                       minimum: 1
                       maximum: 100
@@ -1000,12 +1001,12 @@ spec:
                                 description: The name under which the trainer reports the metric, such as eval_acc. If the name has spaces or
                                   brackets, also set reportAs.
                               reportAs:
-                                description: "The name under which Tributary shows the metric in the status and in published versions.
-                                  until.metric uses this name too. Choose a built-in name, such as accuracy,
-                                  or your own. Several entries may have the same reportAs: for example, both
-                                  train_loss and eval_loss can be shown as loss. If the trainer reports both
-                                  at once, the earlier entry in this list counts. Default: the value of
-                                  `name`."
+                                description: "The name under which Tributary shows the metric in the status and in published versions. Use
+                                  this name in until.metric too. Choose a built-in name, such as accuracy, or
+                                  your own. Several entries may have the same reportAs: for example, both
+                                  train_loss and eval_loss can be shown as loss. If one report has both
+                                  values, Tributary uses the one that comes first in `metrics`. Default: the
+                                  value of `name`."
                                 type: string
                                 maxLength: 63
                                 x-kubernetes-validations:
@@ -1049,10 +1050,9 @@ spec:
                           default:
                             - "*.running_mean"
                             - "*.running_var"
-                          description: "Names of tensors that hold running statistics, with * as a wildcard. The hub averages these
-                            tensors exactly: they are not compressed, and no server optimizer applies to them.
-                            It does the same for tensors that the model's file marks as buffers. Default:
-                            *.running_mean and *.running_var."
+                          description: "Names of tensors that hold running statistics, with * as a wildcard. The hub only averages these
+                            tensors, without compression or a server optimizer. Tensors that the model's file
+                            marks as buffers need not be listed. Default: *.running_mean and *.running_var."
                           maxItems: 64
                           type: array
                           items:
@@ -1062,9 +1062,9 @@ spec:
                           x-kubernetes-list-type: atomic
                         startTimeoutSeconds:
                           default: 300
-                          description: "Seconds that the trainer may take to ask for its next task, for example because it is still
-                            loading. After that, its node fails the round. The node never waits for more than
-                            80% of the round's deadline. Default: 300."
+                          description: "Seconds that a node waits for the trainer to start and ask for its next task. After that, the
+                            node fails the round. Raise the value if your trainer loads slowly. The wait is
+                            capped at 80% of the round's deadline. Default: 300."
                           type: integer
                           minimum: 1
                           maximum: 86400
@@ -1161,9 +1161,9 @@ spec:
                           maximum: 256
                         minLeafRows:
                           default: 20
-                          description: "Minimum number of rows in a leaf or a bin, counted over all nodes of a round. With sample
-                            weights, a row whose weight is below a quarter of the mean weight counts as less
-                            than one row. Default: 20."
+                          description: "Minimum number of rows in a leaf or a bin, counted over all nodes of a round. If rows have
+                            weights, a very light row (below a quarter of the mean weight) counts only as a
+                            fraction of a row. Default: 20."
                           type: integer
                           minimum: 2
                           maximum: 1000000000
@@ -1254,7 +1254,8 @@ spec:
                               minLength: 1
                               maxLength: 512
                             labels:
-                              description: "Label inputs, in the order of the label columns. Default: inputs that only the loss uses."
+                              description: "Names of the model's inputs that receive the labels, in the order of the label columns. Default:
+                                the inputs that only the loss uses."
                               maxItems: 16
                               type: array
                               items:
@@ -1563,8 +1564,9 @@ spec:
                           properties:
                             minimumFactor:
                               default: 0
-                              description: "After the warm-up, the multiplier of the learning rate decays from 1 toward this value. It is
-                                still slightly above this value in the last round. Default: 0."
+                              description: "Where the decay ends, as a fraction of optimizer.learningRate. With 0.1, the learning rate of
+                                the last round is slightly above a tenth of optimizer.learningRate. Default:
+                                0."
                               type: number
                               minimum: 0
                               maximum: 1
@@ -1575,8 +1577,9 @@ spec:
                           properties:
                             minimumFactor:
                               default: 0
-                              description: "After the warm-up, the multiplier of the learning rate decays from 1 toward this value. It is
-                                still slightly above this value in the last round. Default: 0."
+                              description: "Where the decay ends, as a fraction of optimizer.learningRate. With 0.1, the learning rate of
+                                the last round is slightly above a tenth of optimizer.learningRate. Default:
+                                0."
                               type: number
                               minimum: 0
                               maximum: 1
@@ -1609,8 +1612,8 @@ spec:
                     epochs:
                       default: 1
                       description: "Number of passes over a node's training samples in each round. With a privacy guarantee of type
-                        Rows, one pass is 1 / samplingRate steps. If that guarantee sets minRows instead, one
-                        pass is minRows samples. Default: 1."
+                        Rows, one pass is 1 / samplingRate steps. If the guarantee has minRows instead of
+                        samplingRate, one pass uses minRows samples. Default: 1."
                       type: integer
                       minimum: 1
                       maximum: 1000
@@ -1626,12 +1629,13 @@ spec:
                         - Balanced
                         - SquareRoot
                     storeClassWeights:
-                      description: classWeights inflate the scores of rare classes. If this field is true, each version's metadata
-                        stores a weight per class that says by how much. `tributary predict`, a simulation's
-                        charts and twins use the stored weights to correct the scores to real probabilities.
-                        The predicted class does not change, and agents still return uncorrected scores. To
-                        measure the weights, the hub needs histograms of the nodes' held-out scores, as it
-                        does for the metric auc. The stored weights reveal each class's share of the data.
+                      description: Lets you turn the model's scores into real probabilities. Training with `classWeights` inflates
+                        the scores of rare classes. If this field is true, each version stores a weight per
+                        class that measures this inflation. Twins, `tributary predict` and the charts of a
+                        simulation use these weights to correct the scores. The predicted class does not
+                        change, and agents still return uncorrected scores. To measure the weights, the hub
+                        collects histograms of the scores on each node's held-out samples. The stored weights
+                        reveal each class's share of the data.
                       type: boolean
                     augmentation:
                       type: object
@@ -1695,10 +1699,9 @@ spec:
                         - maximum
                       description: Clips the gradient of each step.
                     output:
-                      description: The model output to train and evaluate. Optional if the model has only one. Training does not
-                        change the parameters that only other outputs use, and published versions keep all
-                        outputs. With loss.type Model, this field names the output that the metrics are
-                        computed from.
+                      description: The model output to train and evaluate. Optional if the model has only one. Parameters that do
+                        not affect this output are not trained. Published versions keep all outputs. With
+                        loss.type Model, this field names the output that the metrics are computed from.
                       type: string
                       minLength: 1
                       maxLength: 512
@@ -1776,21 +1779,20 @@ spec:
                       pattern: ^([0-9]+|[0-9]+\.[0-9]+)(m|k|Ki|M|Mi|G|Gi|T|Ti)?$
                     batchSize:
                       default: 32
-                      description: "Samples per optimizer step. If privacy.guarantee.rows.samplingRate is set, that rate decides the
-                        size of a batch, and batchSize only divides the batch's summed gradients. In that
-                        case, set batchSize to samplingRate times an average node's number of training samples
-                        (or groups). Default: 32."
+                      description: "Samples per optimizer step. With privacy.guarantee.rows.samplingRate, batches vary in size, and
+                        each step divides the sum of its gradients by batchSize. In that case, set batchSize
+                        to the expected size of a batch: 150 if samplingRate is 0.15 and an average node has
+                        1,000 training samples (or groups). Default: 32."
                       type: integer
                       minimum: 1
                       maximum: 65536
                     threads:
                       default: 1
-                      description: "CPU threads per training pod. Request as many CPUs in template.resources. If a training step
-                        takes long enough, each thread processes a part of the batch. In three cases, the
-                        threads instead share the work of each ONNX operator, which is less effective:
-                        gradientClipping is set, memory is short, or a model for tables trains
-                        BatchNormalization. Results are bit-identical for the same thread count and processor
-                        type, but differ between x64 and ARM64. Default: 1."
+                      description: "CPU threads per training pod. Request as many CPUs in template.resources. More threads help most
+                        if a training step takes a millisecond or more. They help less if gradientClipping is
+                        set, if memory is short, or if a model for tables trains BatchNormalization. Results
+                        are bit-identical for the same thread count and processor type, but differ between x64
+                        and ARM64. Default: 1."
                       type: integer
                       minimum: 1
                       maximum: 64
@@ -1837,10 +1839,10 @@ spec:
                       default: Tail
                       description: "Which rows are held out. Tail: the last rows, or the newest if there is a time column. Time
                         series need this split. Random: rows drawn with the seed. Stratified: like Random, but
-                        the same fraction of each class. It needs one class label per sample, and does not
-                        work with time windows or with data that is reread in each round. Groups: whole
-                        groups, such as patients, drawn with the seed. It needs the data set's groupBy, and
-                        does not work with data that is reread. Default: Tail."
+                        the same fraction of each class. Stratified needs one class label per sample. Groups:
+                        whole groups, such as patients, drawn with the seed. Groups needs the data set's
+                        groupBy. Use Tail for sensors and for tables that are reread in each round.
+                        docs/kinds/deviceprofile.md#held-out-samples compares the splits. Default: Tail."
                       type: string
                       enum:
                         - Tail
@@ -1849,9 +1851,9 @@ spec:
                         - Groups
                     metrics:
                       description: "Metrics to compute, in addition to until.metric. docs/kinds/federatedround.md#metrics defines
-                        them. Default: all that suit the model, except auc and averagePrecision. A container
-                        trainer must send statistics, such as counts and sums, from which the hub computes
-                        these metrics. Nodes forward a trainer's statistics only if this field is set."
+                        them. Default: all that suit the model, except auc and averagePrecision. With a
+                        container trainer, the hub computes these metrics from counts and sums that your
+                        trainer must send. Those counts and sums leave the node only if this field is set."
                       minItems: 1
                       maxItems: 16
                       type: array
@@ -2073,8 +2075,8 @@ spec:
                               description: Number of updates that closes a round, even if other nodes are still training.
                             maxStaleness:
                               default: 20
-                              description: "Maximum age of an update, in rounds; older updates are dropped. Parameters are retained for this
-                                many rounds. Default: 20."
+                              description: "Maximum age of an update, in rounds; older updates are dropped. The hub keeps the parameters of
+                                this many past rounds. Default: 20."
                               type: integer
                               minimum: 0
                               maximum: 100
@@ -2328,8 +2330,8 @@ spec:
                           fieldPath: .type
                       description: "Limits the influence of one node by scaling large updates down to a maximum norm. The norm is
                         computed over the whole update, including running statistics such as those of
-                        BatchNormalization. A late update is clipped to the maximum of the round that it was
-                        trained for. Default: no clipping."
+                        BatchNormalization. An update that was trained for round 3 and arrives in round 5 is
+                        clipped to the norm of round 3. Default: no clipping."
                     maxSamples:
                       description: Limits an update's weight in the merge, which is its number of samples. If a node reports more
                         samples than this, only this many count. Unlimited if unset.
@@ -2374,10 +2376,11 @@ spec:
                           maximum: 10000
                           description: Number of rounds that the noise is calibrated for. spec.rounds cannot exceed it.
                         maxMetric:
-                          description: Noise can hide only a bounded metric, so each value that the metric averages is clamped to the
-                            range from 0 to maxMetric. A campaign with a guarantee reports only one metric.
-                            Without maxMetric, it reports accuracy. With maxMetric, it reports until.metric,
-                            or loss if spec.until is unset.
+                          description: "Upper bound for a metric that has none of its own, such as loss. Noise can hide only bounded
+                            values: with a maxMetric of 5, a loss of 8 enters the mean as 5, and a negative
+                            one as 0. A campaign with a guarantee reports only one metric. Without maxMetric,
+                            it reports accuracy. With maxMetric, it reports until.metric, or loss if
+                            spec.until is unset."
                           type: number
                           minimum: 0
                           exclusiveMinimum: true
@@ -2395,18 +2398,19 @@ spec:
                               maximum: 1000000000
                             samplingRate:
                               description: Share of a node's samples (or groups) that each training step uses. A round has training.epochs /
-                                samplingRate steps. All nodes divide a step's summed gradients by the same
-                                number, training.batchSize. A node with more samples therefore changes the
-                                model more. Unlike minRows, this field requires no minimum number of samples.
+                                samplingRate steps. A node with more samples changes the model more, because
+                                every node divides the sum of a step's gradients by the same
+                                training.batchSize. Set either this field or minRows. With samplingRate, a
+                                node needs no minimum number of samples.
                               type: number
                               minimum: 0
                               exclusiveMinimum: true
                               maximum: 1
                             groupBy:
                               description: Columns that identify a group of rows, such as a patient's ID. The guarantee then protects all of
-                                a group's rows on a node, instead of one row. The list must equal the data
-                                set's groupBy, and requires samplingRate. The campaign's metric is then a mean
-                                over groups.
+                                a group's rows on a node, instead of one row. The campaign's metric becomes a
+                                mean over groups. List the same columns as in the data set's groupBy, and set
+                                samplingRate too.
                               minItems: 1
                               maxItems: 8
                               type: array
@@ -2416,9 +2420,10 @@ spec:
                                 maxLength: 256
                               x-kubernetes-list-type: atomic
                             minRows:
-                              description: An older alternative to samplingRate. The noise is computed as if every node had this many
-                                training samples, not counting held-out ones. A node with fewer samples fails
-                                with DatasetTooSmall. A higher value needs less noise.
+                              description: Number of training samples that every node must have, not counting held-out ones. The noise is
+                                calibrated for this number. A node with fewer samples fails with
+                                DatasetTooSmall. A higher value needs less noise. This field is an older
+                                alternative to samplingRate.
                               type: integer
                               minimum: 2
                               maximum: 1000000000
@@ -2504,9 +2509,9 @@ spec:
                               properties:
                                 rank:
                                   default: 16
-                                  description: "Before it quantizes a matrix, the codec splits off a low-rank approximation and encodes that
-                                    separately. This is the approximation's maximum rank. 0 disables the step.
-                                    Default: 16."
+                                  description: "Maximum rank of the low-rank approximation that helps to compress a matrix. The codec encodes
+                                    the approximation separately, and quantizes the remainder. With 0, it
+                                    quantizes the matrix directly. Default: 16."
                                   type: integer
                                   minimum: 0
                                   maximum: 32
@@ -2516,9 +2521,9 @@ spec:
                               properties:
                                 rank:
                                   default: 16
-                                  description: "Before it quantizes a matrix, the codec splits off a low-rank approximation and encodes that
-                                    separately. This is the approximation's maximum rank. 0 disables the step.
-                                    Default: 16."
+                                  description: "Maximum rank of the low-rank approximation that helps to compress a matrix. The codec encodes
+                                    the approximation separately, and quantizes the remainder. With 0, it
+                                    quantizes the matrix directly. Default: 16."
                                   type: integer
                                   minimum: 0
                                   maximum: 32
@@ -2595,10 +2600,11 @@ spec:
                             which is one half to two thirds of the full size. Int8 and Int4: the hub quantizes
                             each round's change, with a relative error of about 0.015 (Int8) or 0.1 (Int4),
                             and corrects that error in the next round. A node that has the parameters of a
-                            recent round downloads only the changes since then. After the last round, the hub
-                            quantizes the whole change since the model's previous version, so that agents also
-                            have a small download. The reported metrics describe this quantized model. All
-                            types except Full cost the hub a little time in each round. Default: Full."
+                            recent round downloads only the changes since then. Int8 and Int4 also keep the
+                            agents' download small: the campaign's final model is the previous version plus
+                            one quantized change. The reported metrics include the effect of this
+                            quantization. All types except Full cost the hub a little time in each round.
+                            Default: Full."
                           type: string
                           enum:
                             - Full
@@ -2609,8 +2615,8 @@ spec:
                       description: Share of a node's bandwidth that the campaign may use. The node's DeviceProfile declares that
                         bandwidth. All of a node's uploads together get this share of the upload rate. Each
                         download gets this share of the download rate. The limit is never below 1 KiB/s. An
-                        edge controller has the same limit as its node. If that node does not train, the
-                        controller has the lowest limit in its zone. Unlimited if unset.
+                        edge controller gets the limit of the node that it runs on. On a node that does not
+                        train, it gets the lowest limit among the zone's nodes. Unlimited if unset.
                       type: number
                       minimum: 0
                       exclusiveMinimum: true
@@ -2662,10 +2668,11 @@ spec:
                               messageExpression: "'\"' + self + '\": must be a label key such as site or example.com/site'"
                         minUpdates:
                           default: 1
-                          description: "Quorum of a zone: a number of updates, or a percentage (rounded up) of the zone's nodes that
-                            were selected for the round. The quorum never exceeds the number of these nodes. A
-                            zone that misses its quorum at its deadline sends nothing. With lateUpdates Carry
-                            or Discount, the zone's updates then count in a later round. Default: 1."
+                          description: "Quorum of a zone: the updates that it needs, as a number or a percentage. With 50%, a zone that
+                            has 5 nodes in the round needs 3 updates. A zone never needs more updates than it
+                            has nodes in the round. A zone that misses its quorum at its deadline sends
+                            nothing. With lateUpdates Carry or Discount, the zone's updates then count in a
+                            later round. Default: 1."
                           x-kubernetes-int-or-string: true
                           x-kubernetes-validations:
                             - rule: "type(self) == int ? int(self) >= 1 && int(self) <= 10000 :
@@ -2807,12 +2814,12 @@ spec:
                                   messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
                             lostAfterSeconds:
                               default: 60
-                              description: "Seconds after which an edge controller counts as lost. The time runs while its node is not Ready
-                                and the controller is also disconnected from the hub. Kubernetes first needs
-                                about 50 s to notice an unreachable node. If the node is deleted, the
-                                controller is lost at once. A controller whose pod cannot start, for example
-                                in a crash loop, gets the same time but at least a minute. This time to start
-                                doubles with each new controller of the zone, up to an hour. Default: 60."
+                              description: "An edge controller counts as lost once its node has not been Ready, and the hub has not heard
+                                from it, for this many seconds. Kubernetes first takes about 50 s to mark an
+                                unreachable node as not Ready. If the node is deleted, the controller is lost
+                                at once. The field also limits how long a controller's pod may fail to start,
+                                for example in a crash loop. That limit is at least a minute, and doubles each
+                                time the zone's controller is replaced, up to an hour. Default: 60."
                               type: integer
                               minimum: 0
                               maximum: 604800
@@ -2865,9 +2872,10 @@ spec:
                             minLength: 1
                             maxLength: 256
                           x-kubernetes-list-type: set
-                          description: Initializer names, framework parameter names, or patterns in which * matches any characters, such
-                            as head.* for a layer. Running statistics may be listed too. Every entry must
-                            match, and at least one trainable parameter must remain shared.
+                          description: The parameters that stay on each node. Each entry is the name of an ONNX initializer, a
+                            parameter's name in your framework, or a pattern with * as a wildcard, such as
+                            head.* for a layer. Running statistics may be listed too. Every entry must match
+                            something in the model, and at least one trainable parameter must remain shared.
                       required:
                         - names
                     ditto:
@@ -3906,7 +3914,7 @@ spec:
                         dropped:
                           type: integer
                           minimum: 0
-                          description: Number of nodes whose update came too late to count, or was still being trained then.
+                          description: Number of nodes whose update, finished or not, was dropped because it was too late.
                       required:
                         - counted
                         - dropped
@@ -3926,9 +3934,8 @@ spec:
                   type: string
                   format: date-time
                 waitedSeconds:
-                  description: Seconds of waiting that already count toward startDeadlineSeconds, not including the time since
-                    waitingSince. Waiting for a time window, a data allowance or battery charge does not
-                    count.
+                  description: Seconds of spec.startDeadlineSeconds that were used up before the time in waitingSince. Waiting
+                    for a time window, a data allowance or battery charge does not count.
                   type: integer
                   minimum: 0
                 nextStart:
@@ -3941,9 +3948,8 @@ spec:
                   type: string
                   format: date-time
                 metric:
-                  description: "METRIC column: the metric of the last finished round. If the campaign published an earlier
-                    round, because that was the best round or training diverged after it, the column shows the
-                    published round."
+                  description: "METRIC column: the metric of the last finished round. If the campaign published an earlier round
+                    instead, such as the best one, the column shows the metric of that round."
                   type: string
                   maxLength: 32
                 metricName:
@@ -3951,7 +3957,7 @@ spec:
                   type: string
                   maxLength: 63
                 metricCoverage:
-                  description: "COVERAGE column: nodes that METRIC covers, out of all eligible nodes. Omitted if it covers all."
+                  description: "COVERAGE column: 3/4 means that METRIC comes from 3 of 4 eligible nodes. Omitted if from all."
                   type: string
                   maxLength: 32
                 modelVersion:
@@ -3980,7 +3986,7 @@ spec:
                       updates:
                         type: integer
                         minimum: 0
-                        description: Number of merged updates. An Evaluation or Statistics task counts the nodes' results.
+                        description: Number of merged updates. In Evaluation and Statistics tasks, the number of results.
                       wanted:
                         type: integer
                         minimum: 0
@@ -4005,7 +4011,7 @@ spec:
                           dropped:
                             type: integer
                             minimum: 0
-                            description: Number of nodes whose update came too late to count, or was still being trained then.
+                            description: Number of nodes whose update, finished or not, was dropped because it was too late.
                         required:
                           - counted
                           - dropped
@@ -4020,7 +4026,8 @@ spec:
                         type: number
                         minimum: 0
                       coverage:
-                        description: How many nodes the metrics cover. Omitted if they cover all. Older hubs never set it.
+                        description: How many nodes the metrics cover. Omitted if they cover all. A hub of an older release never sets
+                          this field.
                         type: object
                         properties:
                           nodes:
@@ -4030,7 +4037,7 @@ spec:
                           eligible:
                             type: integer
                             minimum: 0
-                            description: Nodes that match the campaign, even if it never asked them.
+                            description: Nodes that match the campaign, whether selected or not.
                         required:
                           - nodes
                           - eligible
@@ -4056,8 +4063,8 @@ spec:
                             maxProperties: 64
                             description: Metrics of the merged model on the samples of all evaluators together.
                           partial:
-                            description: True if an evaluator sent no score, or if an evaluator's data has changed. In that case,
-                              evaluators.chooseRound and evaluators.mustImprove ignore these metrics.
+                            description: True if an evaluator sent no score, or if an evaluator's data has changed. The campaign then does
+                              not use this round's scores for chooseRound or mustImprove.
                             type: boolean
                         required:
                           - nodes
@@ -4093,9 +4100,9 @@ spec:
                           type: number
                         maxProperties: 64
                       receivedMetrics:
-                        description: The metrics that container trainers measured before they trained, as NVFlare scripts do. Each is
-                          a mean over the nodes. They describe the model that the nodes received, which is
-                          older for a late update.
+                        description: Metrics of the model that the nodes received, before they trained it. Only container trainers
+                          report them, such as NVFlare scripts. Each is a mean over the nodes. A node whose
+                          update was late measured the model of an earlier round.
                         type: object
                         additionalProperties:
                           type: number
@@ -4150,12 +4157,12 @@ spec:
                         spentEpsilon:
                           type: number
                           minimum: 0
-                          description: Privacy loss (epsilon) of the spent rounds, rounded up.
+                          description: Privacy loss (epsilon) of the rounds so far, rounded up.
                         spentRounds:
                           type: integer
                           minimum: 0
-                          description: Number of rounds spent so far. With type Nodes, a round is spent when the hub merges it.
-                            Otherwise, it is spent when the hub assigns it to the nodes.
+                          description: Number of rounds that count toward spentEpsilon. With type Nodes, a round counts once the hub
+                            merges it. With Rows or Groups, it counts once the hub assigns it to the nodes.
                         epsilon:
                           type: number
                           description: "The spec's epsilon: the privacy loss after maxRounds rounds."
@@ -4164,8 +4171,8 @@ spec:
                           description: The spec's delta. It applies to both epsilon and spentEpsilon.
                         noiseMultiplier:
                           type: number
-                          description: Standard deviation of the noise, as a multiple of the clipping norm. Type Nodes adds the noise
-                            once per round, and the other types in each training step.
+                          description: Standard deviation of the noise, as a multiple of the clipping norm. With type Nodes, the noise
+                            is added once per round. With Rows or Groups, it is added in each training step.
                       required:
                         - type
                         - spentEpsilon
@@ -4241,7 +4248,8 @@ spec:
                       type: number
                       minimum: 0
                     coverage:
-                      description: How many nodes the metrics cover. Omitted if they cover all. Older hubs never set it.
+                      description: How many nodes the metrics cover. Omitted if they cover all. A hub of an older release never sets
+                        this field.
                       type: object
                       properties:
                         nodes:
@@ -4251,7 +4259,7 @@ spec:
                         eligible:
                           type: integer
                           minimum: 0
-                          description: Nodes that match the campaign, even if it never asked them.
+                          description: Nodes that match the campaign, whether selected or not.
                       required:
                         - nodes
                         - eligible
@@ -4265,9 +4273,9 @@ spec:
                       minimum: 0
                       description: Number of samples evaluated by the nodes that sent statistics.
                     withheld:
-                      description: Maps each reason to the number of nodes that sent no statistics for metrics such as macroF1. The
-                        reasons are TooFewSamples, NotFinite, Inconsistent, NotSent, Invalid, NotSupported,
-                        NoPredictions and Other.
+                      description: Number of nodes that metrics such as macroF1 leave out, by reason. These nodes did not send the
+                        counts and sums that such metrics need. The reasons are TooFewSamples, NotFinite,
+                        Inconsistent, NotSent, Invalid, NotSupported, NoPredictions and Other.
                       type: object
                       additionalProperties:
                         type: integer
@@ -4395,8 +4403,9 @@ spec:
                           - median
                           - best
                     anomalyThreshold:
-                      description: A sample whose anomaly score is above this threshold is an anomaly. The threshold estimates the
-                        EdgeModel's anomalyQuantile of the held-out scores, and is at most 0.6 % too high.
+                      description: A sample whose anomaly score is above this threshold is an anomaly. If the EdgeModel's
+                        anomalyQuantile is 0.99, the threshold is the 99th percentile of the held-out samples'
+                        scores. It is an estimate, and at most 0.6 % too high.
                       type: number
                     notes:
                       description: Metrics that are undefined or omitted, and why.
@@ -4411,9 +4420,9 @@ spec:
                     - metrics
                     - nodes
                     - samples
-                  description: Detailed results of the newest evaluated round. If the campaign published an earlier round,
-                    because that was the best round or training diverged after it, this field describes the
-                    published round.
+                  description: Detailed results of the newest evaluated round. If the campaign published an earlier round
+                    instead, such as the best one or the last before training diverged, this field describes
+                    that round.
                 evaluators:
                   type: object
                   properties:
@@ -4436,8 +4445,8 @@ spec:
                       maxProperties: 64
                       description: Metrics of the merged model on the samples of all evaluators together.
                     partial:
-                      description: True if an evaluator sent no score, or if an evaluator's data has changed. In that case,
-                        evaluators.chooseRound and evaluators.mustImprove ignore these metrics.
+                      description: True if an evaluator sent no score, or if an evaluator's data has changed. The campaign then does
+                        not use this round's scores for chooseRound or mustImprove.
                       type: boolean
                     round:
                       type: integer
@@ -4457,7 +4466,8 @@ spec:
                       description: Whether the round beats the starting version on metricName. Unset if either has no score.
                       type: boolean
                     choseRound:
-                      description: True if these scores chose the best or last round. The metrics are then slightly optimistic.
+                      description: True if the evaluators' scores were used to pick the best round or to decide when to stop
+                        (spec.evaluators.chooseRound). The scores are then slightly optimistic.
                       type: boolean
                     skipped:
                       description: Number of rows or samples that the evaluators skipped, by reason, as in status.data.skipped.
@@ -4496,7 +4506,8 @@ spec:
                       maxProperties: 64
                       description: All scalar metrics.
                     coverage:
-                      description: How many nodes the metrics cover. Omitted if they cover all. Older hubs never set it.
+                      description: How many nodes the metrics cover. Omitted if they cover all. A hub of an older release never sets
+                        this field.
                       type: object
                       properties:
                         nodes:
@@ -4506,7 +4517,7 @@ spec:
                         eligible:
                           type: integer
                           minimum: 0
-                          description: Nodes that match the campaign, even if it never asked them.
+                          description: Nodes that match the campaign, whether selected or not.
                       required:
                         - nodes
                         - eligible
@@ -4540,7 +4551,8 @@ spec:
                       type: number
                       minimum: 0
                     coverage:
-                      description: How many nodes the metrics cover. Omitted if they cover all. Older hubs never set it.
+                      description: How many nodes the metrics cover. Omitted if they cover all. A hub of an older release never sets
+                        this field.
                       type: object
                       properties:
                         nodes:
@@ -4550,7 +4562,7 @@ spec:
                         eligible:
                           type: integer
                           minimum: 0
-                          description: Nodes that match the campaign, even if it never asked them.
+                          description: Nodes that match the campaign, whether selected or not.
                       required:
                         - nodes
                         - eligible
@@ -4602,8 +4614,8 @@ spec:
                             minimum: 0
                             description: Number of missing values.
                           mean:
-                            description: Mean of the values. Omitted, as is `deviation`, if withheldFromMean is more than half of the
-                              values.
+                            description: Mean of the values. Omitted, like `deviation`, if nodes withheld over half of them
+                              (withheldFromMean).
                             type: number
                           deviation:
                             description: Sample standard deviation.
@@ -4712,8 +4724,8 @@ spec:
                                   minimum: 0
                                   description: Number of missing values.
                                 mean:
-                                  description: Mean of the values. Omitted, as is `deviation`, if withheldFromMean is more than half of the
-                                    values.
+                                  description: Mean of the values. Omitted, like `deviation`, if nodes withheld over half of them
+                                    (withheldFromMean).
                                   type: number
                                 deviation:
                                   description: Sample standard deviation.
@@ -4817,8 +4829,8 @@ spec:
                                   minimum: 0
                                   description: Number of missing values.
                                 mean:
-                                  description: Mean of the values. Omitted, as is `deviation`, if withheldFromMean is more than half of the
-                                    values.
+                                  description: Mean of the values. Omitted, like `deviation`, if nodes withheld over half of them
+                                    (withheldFromMean).
                                   type: number
                                 deviation:
                                   description: Sample standard deviation.
@@ -4909,8 +4921,8 @@ spec:
                                         minimum: 0
                                         description: Number of missing values.
                                       mean:
-                                        description: Mean of the values. Omitted, as is `deviation`, if withheldFromMean is more than half of the
-                                          values.
+                                        description: Mean of the values. Omitted, like `deviation`, if nodes withheld over half of them
+                                          (withheldFromMean).
                                         type: number
                                       deviation:
                                         description: Sample standard deviation.
@@ -5035,17 +5047,17 @@ spec:
                         type: object
                         properties:
                           cause:
-                            description: The reason of a pod that cannot run, such as ImagePullBackOff.
+                            description: Why the pod or its trainer fails, such as ImagePullBackOff.
                             type: string
                             maxLength: 64
                           isOffline:
-                            description: Whether the node is not Ready, rather than unschedulable.
+                            description: True if the node is not Ready; false if unschedulable.
                             type: boolean
                           isSite:
                             description: Whether the node is a Site, which has no pods.
                             type: boolean
                           hasTrainerLog:
-                            description: Whether the message points to a container trainer's pod.
+                            description: True if the container trainer's log has the details.
                             type: boolean
                     required:
                       - node
@@ -5102,7 +5114,7 @@ spec:
                           - missing
                       description: The first 100 input columns.
                     label:
-                      description: Statistics of the labels. Set only if the EdgeModel's output has the scale Standard.
+                      description: Statistics of the labels. Set only if the EdgeModel scales its output with Standard.
                       type: object
                       properties:
                         mean:
@@ -5245,7 +5257,8 @@ spec:
                       message:
                         type: string
                         maxLength: 512
-                        description: The first listed node's error, or its step time and the ONNX operators that its GPU lacks.
+                        description: "Details from the first node in `nodes`: why it cannot use a GPU, or how long a training step
+                          takes on its GPU and CPU. Also lists the ONNX operators that fall back to the CPU."
                     required:
                       - device
                       - reason
@@ -5253,7 +5266,8 @@ spec:
                       - nodes
                       - message
                 zonesProgress:
-                  description: "ZONES column: zones whose controller accepts updates, out of those with eligible nodes."
+                  description: "ZONES column: 2/3 means that 3 zones have eligible nodes, and that 2 of them have an edge
+                    controller that accepts updates."
                   type: string
                   maxLength: 32
                 tiers:
@@ -5286,7 +5300,7 @@ spec:
                       epoch:
                         type: integer
                         minimum: 0
-                        description: How often a controller was placed in this zone. All but the latest controller are ignored.
+                        description: Number of edge controllers that this zone has had. Only the newest one is used.
                       placedAt:
                         description: When the zone's latest controller was placed.
                         type: string
@@ -5349,8 +5363,8 @@ spec:
                     - node
                   description: The 50 nodes with the most rejected updates. Only rejections that were the node's fault count.
                 refusedUpdates:
-                  description: Cases in which a node sent a second, different update after its first was accepted, newest first.
-                    A node is listed at most once per round.
+                  description: Updates that the hub refused because it had already accepted a different update from the same
+                    node for that round. The newest comes first. A node is listed at most once per round.
                   maxItems: 10
                   type: array
                   items:

@@ -148,8 +148,8 @@ spec:
                   x-kubernetes-validations:
                     - rule: self <= 0.001
                       message: must be at most 0.001
-                  description: Probability that the privacy loss exceeds epsilon. The operator computes the campaigns' total
-                    epsilon for this delta.
+                  description: Accepted probability that the privacy loss exceeds `epsilon`. The operator uses this value, not
+                    each campaign's own delta, to compute the total privacy loss.
               required:
                 - dataset
                 - protects
@@ -271,8 +271,9 @@ spec:
                         minimum: 0
                         description: Number of the round that was charged last.
                       lastRun:
-                        description: "For type Nodes: ID of the hub's run that may merge lastRound. The ID changes when the hub
-                          restarts. A merge by another run is charged again."
+                        description: "For type Nodes: ID of the hub process that was allowed to merge the round in lastRound. A
+                          restarted hub has a new ID. If it merges that round again, the round is charged
+                          again."
                         type: string
                         maxLength: 64
                       closed:
@@ -325,7 +326,7 @@ spec:
                     - rounds
                     - createdUntil
                     - curve
-                  description: Old closed entries, combined into one exact total. The 64 newest closed ones stay in `entries`.
+                  description: Exact total of old campaigns that have ended. The 64 newest ended ones stay in `entries`.
               required:
                 - formatVersion
                 - revision

@@ -194,7 +194,7 @@ spec:
                       terms:
                         type: string
                         maxLength: 71
-                        description: Digest of the campaign settings to which `state` applies.
+                        description: Hash of the settings offered to the site. If they change, the site must answer again.
                       state:
                         type: string
                         enum:
@@ -202,7 +202,7 @@ spec:
                           - AwaitingApproval
                           - Accepted
                           - Refused
-                        description: Offered until the site answers. Its answer is AwaitingApproval, Accepted or Refused.
+                        description: "The site's answer: AwaitingApproval, Accepted or Refused. Offered means no answer yet."
                       since:
                         type: string
                         format: date-time

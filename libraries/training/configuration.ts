@@ -38,7 +38,7 @@ export const LOSSES = {
         .meta({ 'x-kubernetes-list-type': 'atomic' })
         .optional()
         .describe(
-          'Label inputs, in the order of the label columns. Default: inputs that only the loss uses.',
+          "Names of the model's inputs that receive the labels, in the order of the label columns. Default: the inputs that only the loss uses.",
         ),
     },
   },
@@ -144,7 +144,7 @@ export const PERSONALIZATIONS = {
         .max(256)
         .meta({ uniqueItems: true })
         .describe(
-          'Initializer names, framework parameter names, or patterns in which * matches any characters, such as head.* for a layer. Running statistics may be listed too. Every entry must match, and at least one trainable parameter must remain shared.',
+          "The parameters that stay on each node. Each entry is the name of an ONNX initializer, a parameter's name in your framework, or a pattern with * as a wildcard, such as head.* for a layer. Running statistics may be listed too. Every entry must match something in the model, and at least one trainable parameter must remain shared.",
         ),
     },
   },

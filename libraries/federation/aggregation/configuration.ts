@@ -143,7 +143,7 @@ export const STRATEGIES = {
         .max(100)
         .default(20)
         .describe(
-          'Maximum age of an update, in rounds; older updates are dropped. Parameters are retained for this many rounds.',
+          'Maximum age of an update, in rounds; older updates are dropped. The hub keeps the parameters of this many past rounds.',
         ),
       serverLearningRate: serverLearningRate(1),
     },

@@ -187,7 +187,7 @@ export const CAPABILITIES = {
     operator: 'It ignores the field. Recreate the EdgeModel after the upgrade.',
     hub: flag('ModelState', 'supportsOutputKinds', MODEL_WAITS),
     agent:
-      'Release 0.3.0 rejects the version. Release 0.2.0 predicts the right class, but misreads an output with several `Values`.',
+      'Release 0.3.0 rejects the version. Release 0.2.0 predicts the right class for a classifier. If an output with `holds: Values` has several numbers per sample, rollout gates treat them as class scores and compare only which one is largest.',
     collector: 'If the output is a single logit, its twins have wrong probabilities or none.',
   },
   sampleWeights: {

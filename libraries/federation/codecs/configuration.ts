@@ -10,7 +10,7 @@ const rank = z
   .max(32)
   .default(16)
   .describe(
-    "Before it quantizes a matrix, the codec splits off a low-rank approximation and encodes that separately. This is the approximation's maximum rank. 0 disables the step.",
+    'Maximum rank of the low-rank approximation that helps to compress a matrix. The codec encodes the approximation separately, and quantizes the remainder. With 0, it quantizes the matrix directly.',
   )
 const fraction = withRule(z.number().gt(0).lt(1).default(0.01), {
   cel: 'self >= 0.00001 && self <= 0.5',
@@ -64,7 +64,7 @@ export const Download = z.strictObject({
     .enum(['Full', 'Delta', 'Int8', 'Int4'])
     .default('Full')
     .describe(
-      "How nodes download the parameters. Full: they download all parameters in each round. Delta: a node that has the previous round's parameters downloads a lossless difference, which is one half to two thirds of the full size. Int8 and Int4: the hub quantizes each round's change, with a relative error of about 0.015 (Int8) or 0.1 (Int4), and corrects that error in the next round. A node that has the parameters of a recent round downloads only the changes since then. After the last round, the hub quantizes the whole change since the model's previous version, so that agents also have a small download. The reported metrics describe this quantized model. All types except Full cost the hub a little time in each round.",
+      "How nodes download the parameters. Full: they download all parameters in each round. Delta: a node that has the previous round's parameters downloads a lossless difference, which is one half to two thirds of the full size. Int8 and Int4: the hub quantizes each round's change, with a relative error of about 0.015 (Int8) or 0.1 (Int4), and corrects that error in the next round. A node that has the parameters of a recent round downloads only the changes since then. Int8 and Int4 also keep the agents' download small: the campaign's final model is the previous version plus one quantized change. The reported metrics include the effect of this quantization. All types except Full cost the hub a little time in each round.",
     ),
 })
 

@@ -21,7 +21,7 @@ export const TREE_FIELDS = {
     .max(1e9)
     .default(20)
     .describe(
-      'Minimum number of rows in a leaf or a bin, counted over all nodes of a round. With sample weights, a row whose weight is below a quarter of the mean weight counts as less than one row.',
+      'Minimum number of rows in a leaf or a bin, counted over all nodes of a round. If rows have weights, a very light row (below a quarter of the mean weight) counts only as a fraction of a row.',
     ),
   l2: withRule(z.number().gt(0).max(1e9), {
     cel: 'self >= 0.001',

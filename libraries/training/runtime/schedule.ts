@@ -15,7 +15,7 @@ const minimumFactor = z
   .lt(1)
   .default(0)
   .describe(
-    'After the warm-up, the multiplier of the learning rate decays from 1 toward this value. It is still slightly above this value in the last round.',
+    'Where the decay ends, as a fraction of optimizer.learningRate. With 0.1, the learning rate of the last round is slightly above a tenth of optimizer.learningRate.',
   )
 
 export const SCHEDULES = {

@@ -134,7 +134,7 @@ spec:
                             message: operators In and NotIn require values; Exists and DoesNotExist must have none
                   description: Nodes that belong to the profile. An empty selector matches every node.
                 includeSites:
-                  description: "If true, nodeSelector also matches the Sites that allow this namespace. A site's owner chooses the paths of each data set. A site runs only the sensors and actuators that its owner has configured, not those of this profile. Default: false."
+                  description: "If true, nodeSelector also matches the Sites that allow this namespace. A site's owner chooses the paths of each data set. A site ignores this profile's sensors and actuators, and runs only those that its owner has configured. Default: false."
                   type: boolean
                 datasets:
                   x-kubernetes-list-type: map
@@ -183,7 +183,7 @@ spec:
                           - model
                         description: Sends each device's name, latest prediction and actuator state to the hub. The hub serves this record, the device's twin, to applications. Readings stay on the node. Logits are converted to probabilities, and an actuator's payload is cut to 256 characters. Requires `sensor`.
                       hostPath:
-                        description: Absolute path on every node of the profile. It names a file, such as /srv/x.csv, or a directory if `files` is set. Training pods mount that directory, or the file's directory, read-only. The directory cannot be /. Each row of a table is a sample. Nodes detect the format from the content.
+                        description: Absolute path on every node of the profile. It names a file, such as /srv/x.csv, or a directory if `files` is set. Training pods mount the directory read-only; for a file, they mount its parent directory. The mounted directory cannot be /. Each row of a table is a sample. Nodes detect the format from the content.
                         type: string
                         maxLength: 1024
                       files:
@@ -211,7 +211,7 @@ spec:
                               - None
                             description: "Where the labels are. Folder: a directory's name is the class of its files. Table: a table lists file names and their labels. LabelStudio: a Label Studio export (JSON, JSON-MIN or CSV) has the labels. Parquet: each row has an image or a recording and its labels, as on Hugging Face. Masks: each image has a PNG with the class of each pixel. None: there are no labels, as for an autoencoder. If `labels` is unset and the model takes images or audio, .parquet files are read as type Parquet."
                           level:
-                            description: "For type Folder: which directory in a file's path names its class. 1 is the directory directly below hostPath, and -1 is the directory that holds the file. By default, it is the first directory for which the glob in `files` has a wildcard."
+                            description: "For type Folder: which directory in a file's path names its class. 1 is the directory directly below hostPath, and -1 is the directory that holds the file. By default, it is the first directory that is a wildcard in `files`, such as level 2 for train/*/*.jpg."
                             type: integer
                             minimum: -16
                             maximum: 16
@@ -224,7 +224,7 @@ spec:
                                 message: must be a path below hostPath, such as labels.csv, without hidden or parent directories, control characters, $, * or ?
                                 messageExpression: "'\"' + self + '\": must be a path below hostPath, such as labels.csv, without hidden or parent directories, control characters, $, * or ?'"
                           fileColumn:
-                            description: "For types Table and LabelStudio: the column that has each file's path. For Parquet: the column of images or recordings. Default: a column with a name such as file, filename, path, image or id. If none of the paths in the column exists, nodes ignore the directories and match by file name. If several files then have the same name, none of them gets the label."
+                            description: "For types Table and LabelStudio: the column that has each file's path. For Parquet: the column of images or recordings. Default: a column with a name such as file, filename, path, image or id. If none of the listed paths exists, nodes compare only the file names, so old/a.jpg in the column matches new/a.jpg on disk. Files that share a name then get no label."
                             type: string
                             minLength: 1
                             maxLength: 256
@@ -308,7 +308,7 @@ spec:
                         x-kubernetes-int-or-string: true
                         pattern: ^([0-9]+|[0-9]+\.[0-9]+)(m|k|Ki|M|Mi|G|Gi|T|Ti)?$
                       labelColumns:
-                        description: The columns that have the labels. With the loss SoftmaxCrossEntropy, name one column of integer classes, counted from 0. With other losses, the columns hold numbers. An array's name stands for all its elements. If unset, the EdgeModel's outputs[].column names the label.
+                        description: The columns that have the labels. With the loss SoftmaxCrossEntropy, name one column of integer classes, counted from 0. With other losses, the columns hold numbers. If a column holds an array, each element is a label. If unset, the EdgeModel's outputs[].column names the label.
                         minItems: 1
                         maxItems: 1024
                         type: array
@@ -318,7 +318,7 @@ spec:
                           maxLength: 256
                         x-kubernetes-list-type: set
                       weightColumn:
-                        description: Column that says how much each sample counts in losses, metrics and baselines, from 0 to 1e12. A weight of 0 skips the sample. The column is not an input by default. A sample of several rows takes its weight from the row that supplies its label, or the first label if there are several. Weights apply only among the samples of one node. They do not affect the merging of updates, scales, Balanced class weights or anomaly thresholds. If the campaign has `privacy`, metrics ignore the weights too. Container trainers do not get the weights.
+                        description: Column that says how much each sample counts in losses, metrics and baselines, from 0 to 1e12. A weight of 0 skips the sample. The column is not an input by default. If a sample spans several rows, its weight comes from the row that has its first label. Weights apply only among the samples of one node, so they do not change how much that node's update counts. They also do not affect scales, `Balanced` class weights or anomaly thresholds. If the campaign has `privacy`, metrics ignore the weights too. Container trainers do not get the weights.
                         type: string
                         minLength: 1
                         maxLength: 256
@@ -335,7 +335,7 @@ spec:
                               - "|"
                               - " "
                           decimal:
-                            description: Decimal separator. The other of dot and comma may separate thousands.
+                            description: Decimal separator. With a comma, dots may separate thousands, and vice versa.
                             type: string
                             enum:
                               - .
@@ -426,7 +426,7 @@ spec:
                           maxLength: 256
                         maxProperties: 256
                       where:
-                        description: "Filters the rows. Maps each column to its allowed values, such as { Quality: [Good] }. A row is kept only if it matches in every listed column. The comparison ignores case and a trailing .0, and happens before columns[].values replaces any cell. With longForm, a row that does not match counts as a bad reading of its tag."
+                        description: "Filters the rows. Maps each column to its allowed values, such as { Quality: [Good] }. A row is kept only if it matches in every listed column. The comparison ignores case and a trailing .0, and happens before columns[].values replaces any cell. With `longForm`, where each row is one measurement, a row that does not match counts as a bad reading, like one outside `validRange`."
                         type: object
                         additionalProperties:
                           minItems: 1
@@ -531,7 +531,7 @@ spec:
                             message: must name hour, weekday or weekend
                           - rule: (!has(self.hour) || !has(self.weekday) || self.hour != self.weekday) && (!has(self.hour) || !has(self.weekend) || self.hour != self.weekend) && (!has(self.weekday) || !has(self.weekend) || self.weekday != self.weekend)
                             message: must give each column another name
-                        description: Derives input columns, such as the weekday, from each row's time. With stepSeconds, a row's time is the start of its step. A derived column replaces a stored column of the same name. Requires `time` or `sensor`.
+                        description: Derives input columns, such as the weekday, from each row's time. If `stepSeconds` combines rows into intervals, the start of each interval is used as the time. A derived column replaces a stored column of the same name. Requires `time` or `sensor`.
                       groupBy:
                         minItems: 1
                         maxItems: 8
@@ -592,9 +592,9 @@ spec:
                             type: integer
                             minimum: 0
                             maximum: 31536000
-                        description: Says for which period this table lists all events. It applies if an EdgeModel's outputs[].later takes its labels from the table. A sample is used only if this period includes the whole later.withinSeconds after the sample.
+                        description: "For a table of events, such as failures, from which an EdgeModel's `outputs[].later` takes labels: the period in which the table is complete. For example, with a `later.withinSeconds` of one day, a sample is used only if the whole day after it lies in this period."
                       columns:
-                        description: Rules for cleaning and converting individual columns. Listing a column also has two effects. A missing value in it does not make the node reject the table. The words on and yes are read as 1, and off and no as 0.
+                        description: Rules for cleaning and converting individual columns. In every listed column, even one without rules, `on` and `yes` are read as 1, and `off` and `no` as 0. A missing value in a listed column does not make the node reject the table.
                         minItems: 1
                         maxItems: 256
                         type: array
@@ -605,7 +605,7 @@ spec:
                               type: string
                               minLength: 1
                               maxLength: 256
-                              description: Name of a column, or of a tag with longForm, spelled as in the EdgeModel. An entry named "*" sets defaults for all inputs and labels.
+                              description: Name of the column, spelled as in the EdgeModel. If the data set has `longForm`, give the name of a measurement (its tag). An entry named "*" sets defaults for all inputs and labels.
                             unit:
                               description: Text that follows each number, such as °C or %.
                               type: string
@@ -654,7 +654,7 @@ spec:
                                   message: must not be greater than maximum
                                   fieldPath: .minimum
                             whenMissing:
-                              description: "Whether the last good value is still reused after a bad reading, such as one outside validRange. Hold: the value is reused for up to carryForwardSeconds. Skip: the value is not reused. A sample that then lacks the value is skipped, unless the EdgeModel's `missing` imputes one. Default: Skip."
+                              description: "What to do after a bad reading, such as one outside `validRange`. Hold: reuse the last good value for up to `carryForwardSeconds`. Skip: treat the value as missing. A sample with a missing value is skipped, unless the EdgeModel's `missing` imputes one. Default: Skip."
                               type: string
                               enum:
                                 - Skip
@@ -666,12 +666,12 @@ spec:
                                 - Refuse
                                 - Missing
                             carryForwardSeconds:
-                              description: "How long the last value is reused, for a value that is written only when it changes. A row without the value gets its group's last value, if that is at most this many seconds old. With `aggregate: Count`, steps without readings get a count of 0 for at most this long. Requires `time`."
+                              description: "How long the last value is reused, for a value that is written only when it changes. A row without the value gets its group's last value, if that is at most this many seconds old. With `aggregate: Count`, an interval of `stepSeconds` without readings gets a count of 0, for at most this long after the last reading. Requires `time`."
                               type: integer
                               minimum: 1
                               maximum: 31536000
                             aggregate:
-                              description: How the values within one stepSeconds interval are combined. The default is Last for categories, classes and labels that set `ignore`, and for all columns if longForm.stepSeconds is set. Otherwise it is Mean.
+                              description: How the values within one stepSeconds interval are combined. The default is Mean, with two exceptions. It is Last for a column for which the EdgeModel sets `categories`, `classes` or `ignore`. It is also Last for all columns if `longForm.stepSeconds` is set.
                               type: string
                               enum:
                                 - Mean
@@ -699,7 +699,7 @@ spec:
                         exclusiveMinimum: true
                         maximum: 31622400
                       fillSteps:
-                        description: "If true, a step or timestamp that has no valid reading still gets a row. The row has the values that carryForwardSeconds reuses, and 0 in columns with `aggregate: Count`. A sensor stores no such rows, so set false to match a sensor's data. Default: true."
+                        description: "If true, an interval of `stepSeconds` or a timestamp without a valid reading still gets a row. The row has the values that `carryForwardSeconds` reuses, and 0 in columns with `aggregate: Count`. Set false to get the same rows as from a sensor, which leaves these gaps unfilled. Default: true."
                         type: boolean
                       reread:
                         description: "Never: a pod reads the data once, when it first trains. EachRound: it rereads the data before each round. Default: Never."
@@ -858,7 +858,7 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
-                  description: Sources of device readings. Each node stores its rows, which data sets can use.
+                  description: Sources of live readings. Each node stores them as rows, which data sets can use.
                   maxItems: 16
                   type: array
                   items:
@@ -887,7 +887,7 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 256
-                            description: "Topic filter, in which + and # are wildcards. The topic level that you write as {device} gives the device's name. For a message with a single value, {property} gives the property's name. With format JPEG, {label} gives the frame's class. {node} expands to the node's name, so that nodes that share a broker each get their own devices. The prefix $share/GROUP/ creates a shared subscription."
+                            description: "Topic filter, in which + and # are wildcards. With plant/{device}/{property}, a single value on plant/pump1/temp is the property temp of the device pump1. If the messages are JPEG images, a level written as {label} gives the image's class. {node} expands to the node's name, so that nodes that share a broker each get their own devices. The prefix $share/GROUP/ creates a shared subscription."
                           clientId:
                             description: MQTT client ID. {node} expands to the node name. A broker allows one connection per ID, so each sensor on each node needs its own ID. Actuators can share an ID. If unset, the ID is derived from the node, the DeviceProfile and the connection.
                             type: string
@@ -1038,7 +1038,7 @@ spec:
                             type: integer
                             minimum: 0
                             maximum: 86400
-                        description: Rates and checks for the frames of a camera, or of mqtt with format JPEG.
+                        description: "For a sensor that gets images from a camera or as JPEG over MQTT: how many frames to take and store, and when a camera counts as frozen."
                       device:
                         description: The field of a message that has the device's name. For OPC UA and cameras, give the device's name itself. If unset, the name comes from {device} in the topic, or else is the node's name.
                         type: string
@@ -1067,7 +1067,7 @@ spec:
                           - SparkplugB
                           - JPEG
                       batch:
-                        description: The field of a JSON message that holds a list of readings. You usually need not set it if the whole message is a list, or if the list is in Telegraf's field `metrics`. If the whole message is a list that is mistaken for one reading, set "." to make each entry a reading. An entry without a device name or a time takes it from the enclosing message.
+                        description: The field of a JSON message that holds a list of readings. You usually need not set it if the whole message is a list, or if the list is in Telegraf's field `metrics`. If the collector mistakes a message that is a list of readings for a single reading, set this field to ".". An entry without a device name or a time takes it from the enclosing message.
                         type: string
                         minLength: 1
                         maxLength: 256
@@ -1078,7 +1078,7 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 256
-                            description: Name of the quality flag, such as q. The collector first looks for the flag in the object that holds the property's value. If the flag is not there, the collector reads this name as a path in the message.
+                            description: Name of the quality flag, such as q. The collector first looks for the flag next to the value, such as at temp.q for the value temp.v. If it is not there, the collector looks for it from the top level of the message.
                           good:
                             x-kubernetes-list-type: set
                             description: 'Flags that mark a value as good, ignoring case. Default: "true", "1", "192" and Good.'
@@ -1216,7 +1216,7 @@ spec:
                                   message: must not be greater than maximum
                                   fieldPath: .minimum
                             whenMissing:
-                              description: "Whether the last good value is still reused after a bad reading, such as one outside validRange. Hold: the value is reused for up to carryForwardSeconds. Skip: the value is not reused. A sample that then lacks the value is skipped, unless the EdgeModel's `missing` imputes one. Default: Skip."
+                              description: "What to do after a bad reading, such as one outside `validRange`. Hold: reuse the last good value for up to `carryForwardSeconds`. Skip: treat the value as missing. A sample with a missing value is skipped, unless the EdgeModel's `missing` imputes one. Default: Skip."
                               type: string
                               enum:
                                 - Skip
@@ -1476,7 +1476,7 @@ spec:
                           payload:
                             type: string
                             maxLength: 4096
-                            description: Payload to send. {device} becomes the device's name, escaped if the payload is JSON. {value} becomes the predicted number or class index. In failSafe, {value} becomes null.
+                            description: Payload to send. {device} becomes the device's name, escaped if the payload is JSON. {value} becomes the predicted number or class index. In the payload of `failSafe`, {value} becomes null.
                         required:
                           - payload
                         x-kubernetes-validations:
@@ -1499,7 +1499,7 @@ spec:
                           payload:
                             type: string
                             maxLength: 4096
-                            description: Payload to send. {device} becomes the device's name, escaped if the payload is JSON. {value} becomes the predicted number or class index. In failSafe, {value} becomes null.
+                            description: Payload to send. {device} becomes the device's name, escaped if the payload is JSON. {value} becomes the predicted number or class index. In the payload of `failSafe`, {value} becomes null.
                         required:
                           - payload
                         x-kubernetes-validations:
@@ -1537,7 +1537,7 @@ spec:
                         minimum: 0
                         maximum: 86400
                       repeatSeconds:
-                        description: "How often the actuator resends the current state, set point or failSafe payload. 0 means never. An MQTT 5 broker also discards a command that it has queued for this long, or for 1 s if holdSeconds is set. Default: 30."
+                        description: "How often the actuator resends the current state, set point or failSafe payload. 0 means never. With MQTT 5, this is also how long the broker queues a command for an offline device. If `holdSeconds` is set, the broker queues it for only 1 s. Default: 30."
                         type: integer
                         minimum: 0
                         maximum: 86400
@@ -1552,7 +1552,7 @@ spec:
                           payload:
                             type: string
                             maxLength: 4096
-                            description: Payload to send. {device} becomes the device's name, escaped if the payload is JSON. {value} becomes the predicted number or class index. In failSafe, {value} becomes null.
+                            description: Payload to send. {device} becomes the device's name, escaped if the payload is JSON. {value} becomes the predicted number or class index. In the payload of `failSafe`, {value} becomes null.
                         required:
                           - afterSeconds
                           - payload
@@ -1670,7 +1670,7 @@ spec:
                       minimum: 1024
                       maximum: 65535
                     address:
-                      description: The address on which each node offers downloads, and which it announces to devices. Use it if every node has the same address in its own device network. Requires the chart value collector.hostNetwork. If unset, each node announces its node address, and HTTP listens on all interfaces.
+                      description: The address on which each node offers downloads, and which it announces to devices. Use it if each node has a separate network for its devices, and all nodes have the same address there, such as 192.168.4.1. Requires the chart value collector.hostNetwork. If unset, each node announces its node address, and HTTP listens on all interfaces.
                       type: string
                       maxLength: 45
                       x-kubernetes-validations:
@@ -1706,7 +1706,7 @@ spec:
                       x-kubernetes-int-or-string: true
                       pattern: ^([0-9]+|[0-9]+\.[0-9]+)(m|k|Ki|M|Mi|G|Gi|T|Ti)?$
                     bytesPerDay:
-                      description: Bytes that each node may download and upload per day in total, such as 50M. The rounds of all campaigns count, and so do rollouts. A round asks a node to train only if enough of this allowance is left. Rollouts never wait for it. Unlimited if unset.
+                      description: Bytes that each node may download and upload per day in total, such as 50M. The traffic of all campaigns and rollouts counts. A round asks a node to train only if enough of this allowance is left. A rollout continues even if the allowance is used up. Unlimited if unset.
                       x-kubernetes-int-or-string: true
                       pattern: ^([0-9]+|[0-9]+\.[0-9]+)(m|k|Ki|M|Mi|G|Gi|T|Ti)?$
                   x-kubernetes-validations:
@@ -1794,7 +1794,7 @@ spec:
                 droppedReadings:
                   type: integer
                   minimum: 0
-                  description: Number of readings that were dropped because they were invalid or late, or because there was no space. Each connected collector counts from its start. The number may lag, but is updated at least whenever it doubles.
+                  description: Number of readings that were dropped because they were invalid or late, or because there was no space. The total covers the connected collectors, each since it last started. The number may lag, but is updated at least whenever it doubles.
                 sensors:
                   description: Each sensor, summed over the connected collectors.
                   maxItems: 16
@@ -1821,7 +1821,7 @@ spec:
                       droppedReadings:
                         type: integer
                         minimum: 0
-                        description: Number of readings that were dropped because they were invalid or late, or because there was no space. Each connected collector counts from its start. The number may lag, but is updated at least whenever it doubles.
+                        description: Number of readings that were dropped because they were invalid or late, or because there was no space. The total covers the connected collectors, each since it last started. The number may lag, but is updated at least whenever it doubles.
                     required:
                       - name
                       - collectors
@@ -1890,21 +1890,21 @@ spec:
                       - message
                 skipped:
                   maxProperties: 64
-                  description: Dropped messages, readings and values, counted by reason. Each connected collector counts from its start. A count may lag, but is updated at least whenever it doubles.
+                  description: Dropped messages, readings and values, counted by reason. The total covers the connected collectors, each since it last started. A count may lag, but is updated at least whenever it doubles.
                   type: object
                   additionalProperties:
                     type: integer
                     minimum: 0
                 guessed:
                   maxProperties: 64
-                  description: Stored but uncertain readings and values, such as carried-forward ones, counted by reason. Each connected collector counts from its start. A count may lag, but is updated at least whenever it doubles.
+                  description: Stored but uncertain readings and values, such as carried-forward ones, counted by reason. The total covers the connected collectors, each since it last started. A count may lag, but is updated at least whenever it doubles.
                   type: object
                   additionalProperties:
                     type: integer
                     minimum: 0
                 ignored:
                   maxProperties: 64
-                  description: Rows that actuators did not act on, counted by reason. Each connected collector counts from its start. A count may lag, but is updated at least whenever it doubles.
+                  description: Rows that actuators did not act on, counted by reason. The total covers the connected collectors, each since it last started. A count may lag, but is updated at least whenever it doubles.
                   type: object
                   additionalProperties:
                     type: integer

@@ -140,7 +140,7 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                     force:
-                      description: If true, the file becomes a new version even if it has been a version before. To repeat this, change source.revision.
+                      description: If true, the file becomes a new version even if it has been a version before. To import the same file once more, change `source.revision`.
                       type: boolean
                   required:
                     - storageUri
@@ -192,7 +192,7 @@ spec:
                               type: string
                               minLength: 1
                               maxLength: 256
-                              description: Name of the column in the data. An array's name stands for all its elements.
+                              description: Name of the column in the data. For an array column, the model gets all elements.
                             size:
                               description: Number of elements, if the column is an array. All elements share one scale. An array needs `size` if the input has several columns and any of them sets `scale`, `missing` or `categories`.
                               type: integer
@@ -220,7 +220,7 @@ spec:
                                   maximum: 16777216
                               required:
                                 - size
-                              description: "For a column whose lists differ in length: fills each list at its end, up to a fixed size. This works in JSON lines, Parquet and Arrow files and in inference requests. If the column sets `scale` or `missing`, the added elements count as missing values and are left out of means. In their place, the model gets the value that `missing` imputes, or else a scaled value of 0."
+                              description: "For a column whose lists differ in length: fills each list at its end, up to a fixed size. This works in JSON lines, Parquet and Arrow files and in inference requests. If the column sets `scale` or `missing`, the added elements count as missing values, so they do not affect the column's mean. For each added element, the model gets the value that `missing` imputes. If `missing` imputes none, the element is 0 after scaling."
                             categories:
                               minItems: 2
                               maxItems: 1024
@@ -229,7 +229,7 @@ spec:
                                 type: string
                                 maxLength: 256
                               x-kubernetes-list-type: atomic
-                              description: Allowed values of a categorical column. The model takes either a one-hot encoding in this order, or one number, as an embedding does. That number is the value's index in this list, from 0. A node rejects data with any other value, unless the DeviceProfile sets `whenUnknown` for the column.
+                              description: Allowed values of a categorical column. With [red, green, blue], the model gets green as the one-hot encoding [0, 1, 0]. If the model takes one number for the column, such as for an embedding, it gets the index 1 instead. A node rejects data with any other value, unless the DeviceProfile sets `whenUnknown` for the column.
                             scale:
                               type: object
                               properties:
@@ -337,7 +337,7 @@ spec:
                               - ColumnsFirst
                             description: "Layout of the input tensor. RowsFirst: [batch, rows, columns], as for recurrent networks. ColumnsFirst: [batch, columns, rows], as for convolutions."
                           everySeconds:
-                            description: Seconds from the start of one window to the start of the next. The starts are aligned to fixed times, so deleting old rows does not shift the windows. If unset, a window starts at every row. If the data has no time column, rows count as one second apart.
+                            description: Seconds from the start of one window to the start of the next. Windows start at fixed times, so deleting old rows does not shift them. If unset, a window starts at every row. If the data has no time column, rows count as one second apart.
                             type: number
                             minimum: 0
                             exclusiveMinimum: true
@@ -388,7 +388,7 @@ spec:
                               - Bilinear
                               - Bicubic
                           bitDepth:
-                            description: "Bits per channel in the files: 8, or 16 as from thermal cameras. Other files are rejected. Default: 8."
+                            description: "Bits per channel in the files: 8, or 16 as from thermal cameras. Files of another depth are rejected. Default: 8."
                             type: integer
                             minimum: 8
                             maximum: 16
@@ -457,7 +457,7 @@ spec:
                           - sampleRate
                         description: A sample is a WAV, FLAC or MP3 recording, mixed to mono, with values from -1 to 1.
                       maskOf:
-                        description: Makes this input the mask of a padded input, such as attention_mask for input_ids. Set it to the name of the entry of `inputs` whose first column has `padding`. The mask is 1 for that column's real values and 0 for its padding. If the data already has a column with the mask's name, the node uses that column as the mask.
+                        description: "Makes this input a mask that is 1 for another input's real values and 0 for its padding. For example, the input attention_mask sets `maskOf: input_ids`. The first column of input_ids must then set `padding`. If the data already has a column named attention_mask, the node uses that column as the mask."
                         type: string
                         minLength: 1
                         maxLength: 256
@@ -492,7 +492,7 @@ spec:
                       message: all windows end at the same row, so they must have the same everySeconds
                     - rule: "self.all(i, self.all(other, !has(i.window) || !has(other.window) || (has(i.window.maximumGapSeconds) ? has(other.window.maximumGapSeconds) && i.window.maximumGapSeconds == other.window.maximumGapSeconds : true)))"
                       message: all windows end at the same row, so they must have the same maximumGapSeconds
-                  description: Says how the data becomes the model's inputs, with one entry per input. An entry describes columns, an image or a recording. Columns are found by name, so their order in the file does not matter. If one input is an image or a recording, the columns of the others come from the data set's table of labels. Immutable. If unset, the model takes all columns except the labels, in file order.
+                  description: Says how the data becomes the model's inputs, with one entry per input. An entry describes columns, an image or a recording. Columns are found by name, so their order in the file does not matter. Immutable. If unset, the model takes all columns except the labels, in file order.
                 outputs:
                   minItems: 1
                   maxItems: 1
@@ -501,7 +501,7 @@ spec:
                     type: object
                     properties:
                       column:
-                        description: Column that has the label. It replaces the data set's labelColumns. The same column may also be an input. An array's name stands for all its elements.
+                        description: Column that has the label. If set, the data set's `labelColumns` is not used. The same column may also be an input. If the column holds an array, each element is a label.
                         type: string
                         minLength: 1
                         maxLength: 256
@@ -523,7 +523,7 @@ spec:
                         minimum: 1
                         maximum: 10000
                       classes:
-                        description: Names of the classes, in order from class 0. They are the values of the label column or, for images and recordings, the names of directories. A node rejects rows with any other value. If `below` is set, this list instead names the classes that its thresholds form.
+                        description: Names of the classes, in order from class 0. They are the values of the label column or, for images and recordings, the names of directories. A node rejects rows with any other value. If the label is a number that `below` turns into a class, this list only gives those classes their names.
                         minItems: 2
                         maxItems: 1024
                         type: array
@@ -554,14 +554,14 @@ spec:
                               - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                 message: "must be a name: lower-case letters, digits, - and ."
                                 messageExpression: "'\"' + self + '\": must be a name: lower-case letters, digits, - and .'"
-                            description: Name of the data set that has the labels, such as inspection results or work orders. It must be in the same DeviceProfile as the campaign's data set. Each of the two must be a sensor's data set, or a table with `time` and a `groupBy` that names the device.
+                            description: Name of the data set that has the labels, such as inspection results or work orders. It must be in the same DeviceProfile as the campaign's data set. Each of these two data sets must be either a sensor's readings, or a table with `time` and a `groupBy` that names the device.
                           withinSeconds:
                             type: integer
                             minimum: 1
                             maximum: 31536000
-                            description: How long after a sample's end its label may come. The sample gets the label of the first row that later.dataset has for the same device in this time.
+                            description: How many seconds after a sample's end to look for its label in `later.dataset`. With 86400, a sample gets its label from the first row for the same device in the next 24 hours.
                           label:
-                            description: The label that every row of later.dataset stands for, if that data set lists only events such as failures. Set it instead of the output's `column`.
+                            description: "Use this if `later.dataset` has no label column, such as a log of failures. With `label: fails`, a sample is labeled fails if the log has a row for its device within `withinSeconds`. Set it instead of the output's `column`."
                             type: string
                             minLength: 1
                             maxLength: 256
@@ -802,7 +802,7 @@ spec:
                           type: integer
                           minimum: 1
                           maximum: 2147483647
-                          description: A version that is not yet stable.
+                          description: The version to abort. It must not be stable yet.
                       required:
                         - version
                     reject:
@@ -828,9 +828,9 @@ spec:
                           type: integer
                           minimum: 1
                           maximum: 2147483647
-                          description: A version newer than the stable one.
+                          description: Must be newer than the stable version.
                         id:
-                          description: The request is carried out once. Change this number to repeat it.
+                          description: The hub acts on a retry or promote only once. Change this number to make it act again.
                           type: integer
                           minimum: 0
                       required:
@@ -845,12 +845,12 @@ spec:
                           maximum: 2147483647
                           description: The candidate version.
                         step:
-                          description: Number of the step to end, counted from 1. If you omit it or name the last step, the version becomes stable on all nodes.
+                          description: The step to end now, counted from 1. If you omit this field or name the last step, the version becomes stable on all nodes.
                           type: integer
                           minimum: 1
                           maximum: 8
                         id:
-                          description: The request is carried out once. Change this number to repeat it.
+                          description: The hub acts on a retry or promote only once. Change this number to make it act again.
                           type: integer
                           minimum: 0
                       required:
@@ -1007,21 +1007,21 @@ spec:
                             fieldPath: .atMost
                     maxFailedNodes:
                       default: 0
-                      description: "How many nodes may fail in a step. If more fail, all nodes roll back. Give a number, or a percentage (rounded down) of the step's nodes. A node fails if it cannot load or serve the version, or performs worse than the gates allow. A step also continues if at most this many nodes disconnect soon after they receive the version. Default: 0."
+                      description: "How many nodes may fail in a step. If more fail, all nodes roll back. Give a number, or a percentage (rounded down) of the step's nodes. A node fails if it cannot load or serve the version, or performs worse than the gates allow. The same limit applies to nodes that disconnect soon after they receive the version. If more of them disconnect, the step waits. Default: 0."
                       x-kubernetes-int-or-string: true
                       minimum: 0
                       maximum: 100000
                       pattern: ^([0-9]|[1-9][0-9]|100)%$
                     concurrency:
                       default: 100%
-                      description: "How many nodes may download a version at the same time. Give a number, or a percentage (rounded up) of the step's nodes. For the stable version, a percentage refers to all serving nodes. Default: 100%."
+                      description: "How many nodes may download a version at the same time. Give a number, or a percentage (rounded up) of the step's nodes. When nodes catch up with the stable version outside a step, it is a percentage of all serving nodes. Default: 100%."
                       x-kubernetes-int-or-string: true
                       minimum: 1
                       maximum: 100000
                       pattern: ^([1-9][0-9]?|100)%$
                     progressDeadlineSeconds:
                       default: 86400
-                      description: "Seconds after which an unfinished step is reported as stalled. The step still continues if the cause goes away. Time spent waiting does not count if the reason is a pause, a closed window, a confirmation, minReadySeconds or an outage of the hub. Default: 86400."
+                      description: "Seconds after which an unfinished step is reported as stalled. The step still continues if the cause goes away. The clock stops while the rollout is paused or the hub is down. It also stops while nodes wait for one of `windows` to open, for a confirmation, or for `minReadySeconds` to pass. Default: 86400."
                       type: integer
                       minimum: 1
                       maximum: 31536000
@@ -1107,7 +1107,7 @@ spec:
                     offerUnevaluated:
                       description: "If true, devices also get quantized files that no node has evaluated. Nodes do not evaluate the quantized file if the campaign has `privacy` or a container trainer. Default: false."
                       type: boolean
-                  description: Limits how much worse quantization may make a trained version. It applies only if the source is a quantized .tflite file. The hub compares each trained version's quantized file with its float32 model. If the quantized file is too much worse, devices get the last good file instead. Changing these settings affects only later versions.
+                  description: Limits how much worse quantization may make a trained version. It applies only if the source is a quantized .tflite file. The hub compares each trained version's quantized file with its float32 model. If the loss of quality exceeds `worseByAtMost`, devices such as microcontrollers get the last good quantized file instead. Changing these settings affects only later versions.
                 retraining:
                   type: object
                   properties:
@@ -1227,9 +1227,9 @@ spec:
                     - rule: "!has(self.adopt) || !has(self.discard) || self.adopt != self.discard"
                       message: "adopt and discard name the same UID: remove one"
                       fieldPath: .discard
-                  description: Your decisions for an EdgeModel that reports `HubDataLost` or `AdoptionRequired`. Each field affects only the UID or the versions that it names, so you can leave it in Git.
+                  description: Tells the hub how to continue if it has lost versions (`HubDataLost`), or if versions of an earlier EdgeModel with the same name exist (`AdoptionRequired`). You can leave these fields in Git afterward, because each affects only the UID or the versions that it names.
                 revisionHistoryLimit:
-                  description: Number of versions to keep besides the latest. The hub deletes the files of older ones, unless a node, a pin, a rollback, a campaign or an export needs them. If unset, all are kept.
+                  description: Number of versions to keep besides the latest. The hub deletes the files of older ones, unless they are still needed, such as by a node, by a campaign or for a rollback. If unset, all are kept.
                   type: integer
                   minimum: 0
                   maximum: 10000
@@ -1260,7 +1260,7 @@ spec:
                   type: string
                   maxLength: 120
                 latestVersion:
-                  description: "VERSION column: the latest version, such as v4. With spec.rollout, it is the version that the nodes should reach."
+                  description: "VERSION column: the latest version, such as v4. If `spec.rollout` is set, this is instead the version that the nodes should serve, such as a pinned one."
                   type: string
                   maxLength: 16
                 updated:
@@ -1276,7 +1276,7 @@ spec:
                   type: string
                   maxLength: 63
                 metricCoverage:
-                  description: "COVERAGE column: nodes that METRIC covers, out of all eligible nodes. Omitted if it covers all."
+                  description: "COVERAGE column: 3/4 means that METRIC comes from 3 of 4 eligible nodes. Omitted if from all."
                   type: string
                   maxLength: 32
                 parameterCount:
@@ -1316,7 +1316,7 @@ spec:
                           type:
                             type: string
                             maxLength: 32
-                            description: Source, Push or Promotion.
+                            description: Source (a URI), Push (an upload) or Promotion (another EdgeModel).
                           uri:
                             description: The storageUri of the file, with any tag or branch resolved and any URL query removed.
                             type: string
@@ -1330,7 +1330,7 @@ spec:
                           - digest
                         description: Where an imported version comes from. Absent if a campaign trained the version, or if Tributary 0.2.0 or older stored it.
                       warning:
-                        description: A warning about an imported file. The file may lack values that a campaign would have learned, such as scales. Or it is quantized differently than the version that it replaces, so devices may need other firmware.
+                        description: A warning about an imported file. One cause is that the file lacks values that a campaign learns, such as input scales. The other is that it is quantized differently than the previous version, so devices may need other firmware.
                         type: string
                         maxLength: 512
                       createdAt:
@@ -1360,7 +1360,7 @@ spec:
                           type: number
                         maxProperties: 16
                       coverage:
-                        description: How many nodes the metrics cover. Omitted if they cover all. Older hubs never set it.
+                        description: How many nodes the metrics cover. Omitted if they cover all. A hub of an older release never sets this field.
                         type: object
                         properties:
                           nodes:
@@ -1370,7 +1370,7 @@ spec:
                           eligible:
                             type: integer
                             minimum: 0
-                            description: Nodes that match the campaign, even if it never asked them.
+                            description: Nodes that match the campaign, whether selected or not.
                         required:
                           - nodes
                           - eligible
@@ -1437,7 +1437,7 @@ spec:
                                 protects:
                                   type: string
                                   maxLength: 32
-                                  description: "What the guarantee protects: Nodes, Rows or Groups. If some campaigns on the data set protected nodes and others protected rows or groups, the rounds of both count toward the Rows or Groups entry."
+                                  description: "What the guarantee protects. Nodes: all data of one node. Rows: one row. Groups: all rows of one group, such as a patient. If one campaign on the data set protected nodes and another protected rows, a single Rows entry covers both campaigns. The same holds for Groups."
                                 groupBy:
                                   description: With Groups, the columns that identify a protected group.
                                   maxItems: 8
@@ -1448,24 +1448,24 @@ spec:
                                 epsilon:
                                   type: number
                                   minimum: 0
-                                  description: Total privacy loss of the rounds that the version depends on.
+                                  description: Total privacy loss of the version's training on this data set.
                                 delta:
                                   type: number
                                   minimum: 0
-                                  description: The smallest delta among the campaigns that epsilon covers.
+                                  description: Chance that the bound `epsilon` fails. If campaigns set different deltas, the smallest one.
                                 rounds:
                                   type: integer
                                   minimum: 1
-                                  description: "Rounds that the version depends on. With publish: BestRound, all compared rounds count."
+                                  description: "Rounds counted in `epsilon`. With `publish: BestRound`, rounds after the best one count too."
                               required:
                                 - dataset
                                 - protects
                                 - epsilon
                                 - delta
                                 - rounds
-                            description: Total privacy loss of the version and its ancestors, per data set and protected unit.
+                            description: Total privacy loss of the version and its ancestors, for each `dataset` and `protects`.
                           unprotected:
-                            description: Lists the versions whose training the guarantees do not cover, among this version and its ancestors. Only the newest are listed.
+                            description: Versions whose training `guarantees` does not cover. The list can name this version and its ancestors, which are the versions that it was trained from. It has at most the newest 8.
                             maxItems: 8
                             type: array
                             items:
@@ -1482,7 +1482,7 @@ spec:
                                 reason:
                                   type: string
                                   maxLength: 32
-                                  description: "Why the version is not covered. Trained: a campaign without a guarantee trained it. Imported: its file may derive from earlier trained versions. OtherUnit: its guarantee protects a different unit than an ancestor's guarantee on the same data set. Unknown: the hub has no record of its training."
+                                  description: "Why the version is not covered. Trained: a campaign without a guarantee trained it. Imported: it was imported after the model had been trained, so its file may contain that training. OtherUnit: it and an ancestor protect different things in the same data set, such as single rows and patients. Unknown: the hub has no record of its training."
                               required:
                                 - model
                                 - version
@@ -1499,7 +1499,7 @@ spec:
                       - digest
                       - createdAt
                 agents:
-                  description: Serving nodes that are not up to date or not reporting. A node is listed if it is held at a version, or if its agent has not loaded the intended version, is disconnected or is not running.
+                  description: Serving nodes that are not up to date or not reporting. A node is listed if its agent is disconnected, is not running, or has not loaded the intended version. It is also listed if a hold keeps it at its version.
                   maxItems: 50
                   type: array
                   items:
@@ -1550,7 +1550,7 @@ spec:
                     global:
                       type: integer
                       minimum: 0
-                      description: Serving nodes whose loaded version is the global model.
+                      description: Nodes that serve the global model, without personalization.
                     rejected:
                       description: Nodes that serve the global model because they cannot use the parameters they trained.
                       type: integer
@@ -1655,7 +1655,7 @@ spec:
                           duplicate:
                             description: True if an existing version already had the file.
                             type: boolean
-                      description: The first and latest imports, so that a hub that loses its volume does not repeat them.
+                      description: The first import and the latest ones. A hub that loses its volume does not repeat these.
                   required:
                     - uid
                     - revision
@@ -1665,7 +1665,7 @@ spec:
                   type: object
                   properties:
                     stableVersion:
-                      description: The version that nodes outside the steps serve.
+                      description: Version on the nodes that no step has reached.
                       type: integer
                       minimum: 1
                     candidateVersion:
@@ -1707,7 +1707,7 @@ spec:
                       type: integer
                       minimum: 1
                     waitingVersions:
-                      description: Versions that wait for a pin, pause or rollout to end. Only the newest will be rolled out.
+                      description: New versions that a pin, pause or other rollout holds up. Only the newest will roll out.
                       maxItems: 20
                       type: array
                       items:
@@ -1735,7 +1735,7 @@ spec:
                       type: string
                       maxLength: 1024
                     rejection:
-                      description: The rejected version that the condition RolledOut reports, and why it was rejected. If the condition reports none, this is the most recent rejection.
+                      description: A rejected version, and why it was rejected. If the condition `RolledOut` is about a rejected version, this is the same version. Otherwise it is the most recently rejected one.
                       type: object
                       properties:
                         version:
@@ -1744,7 +1744,7 @@ spec:
                         reason:
                           type: string
                           maxLength: 63
-                          description: GateFailed, NodesFailed, Aborted, Rejected or Restored.
+                          description: "Why the version was rejected. GateFailed: it failed a gate. NodesFailed: more nodes failed than `maxFailedNodes` allows. Aborted: `spec.rollout.abort` named it. Rejected: `spec.rollout.reject` listed it. Restored: it was rejected before the hub was restored, and the original reason is lost. Restored is also the reason for a lost version that `spec.recovery.skipVersions` lists."
                         gate:
                           description: Metric of the failed gate.
                           type: string
@@ -1796,7 +1796,7 @@ spec:
                     heldNodes:
                       type: integer
                       minimum: 0
-                      description: Serving nodes that are held at their current version.
+                      description: Nodes kept at their version by a hold label or local override.
                   required:
                     - heldNodes
                   description: Progress of the rollout. Set only with spec.rollout.
