@@ -101,7 +101,7 @@ async function rotate(cluster: Cluster, progress: Progress): Promise<{ rows: Row
         value: restarted.length,
         ...none,
         unit: 'containers',
-        note: `of ${before.length}`,
+        note: [`of ${before.length}`, ...new Set(before).symmetricDifference(new Set(after))].join('; '),
       }),
       row({
         name: 'pods of 0.3.0 that the command asked to delete',
@@ -207,7 +207,10 @@ async function listContainers(cluster: Cluster): Promise<string[]> {
       ({ metadata, spec }) =>
         [NAMESPACE, REF.namespace].includes(metadata.namespace ?? '') && spec?.nodeName !== OLD,
     )
-    .map(({ metadata, status }) => `${metadata.uid} ${status?.containerStatuses?.[0]?.restartCount}`)
+    .map(({ metadata, status }) => {
+      const { restartCount, lastState } = status?.containerStatuses?.[0] ?? {}
+      return `${metadata.name} ${metadata.uid} ${restartCount} ${JSON.stringify(lastState)}`
+    })
 }
 
 /** Collects the number of updates of every round, because the status has only the last ten. */
