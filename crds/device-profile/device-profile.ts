@@ -91,7 +91,7 @@ const collectorFields = {
     )
     .max(16)
     .optional()
-    .describe('Each sensor, summed over the connected collectors.'),
+    .describe('Counts for each sensor, summed over the connected collectors.'),
   actuators: z
     .array(
       z.object({
@@ -102,7 +102,7 @@ const collectorFields = {
     )
     .max(16)
     .optional()
-    .describe('Each actuator, summed over the connected collectors.'),
+    .describe('Counts for each actuator, summed over the connected collectors.'),
   problemNodes: z
     .array(
       z.object({

@@ -2080,7 +2080,7 @@ spec:
                     space. The total covers the connected collectors, each since it last started. The number
                     may lag, but is updated at least whenever it doubles.
                 sensors:
-                  description: Each sensor, summed over the connected collectors.
+                  description: Counts for each sensor, summed over the connected collectors.
                   maxItems: 16
                   type: array
                   items:
@@ -2115,7 +2115,7 @@ spec:
                       - devices
                       - droppedReadings
                 actuators:
-                  description: Each actuator, summed over the connected collectors.
+                  description: Counts for each actuator, summed over the connected collectors.
                   maxItems: 16
                   type: array
                   items:

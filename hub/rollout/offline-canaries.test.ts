@@ -58,7 +58,7 @@ class Fleet {
     }
   }
 
-  /** Lets time pass. The hub decides twice: once to select a replacement canary, and once to make it a canary. */
+  /** Lets time pass. The hub decides twice, because replacing a canary takes two decisions. */
   async wait(seconds: number) {
     for (const [node, report] of this.#reports) this.hub.report(node, report)
     this.hub.nowMs += seconds * 1000

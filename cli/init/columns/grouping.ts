@@ -24,6 +24,6 @@ export interface Grouping {
   /** The columns that number subjects. */
   readonly omitted: readonly RowProfile[]
   readonly warnings: readonly Remark[]
-  /** Tells the user that `group` was guessed. It is not in `warnings`, so that a question can replace it. */
+  /** The remark that `group` was guessed. `init` omits this remark if it asks the user about the column. */
   readonly guess?: Remark | undefined
 }

@@ -45,7 +45,7 @@ export function findPerson(
   return { person, identifiers }
 }
 
-/** Sorts likely person IDs first. For example, patients outnumber nurses, have more attributes and stay on one node. */
+/** Sorts the likeliest person ID first. It has the most values and attributes, and its values stay on one node. */
 function byLikelihood(one: Identifier, other: Identifier): number {
   const rate = ({ units, attributes, isCode, isPerson, isApart, column }: Identifier): number[] => [
     units * (1 + attributes) * (isCode || isPerson ? 2 : 1) * (isApart ? 2 : 1),

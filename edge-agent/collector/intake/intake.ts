@@ -181,8 +181,8 @@ export class Intake {
     const readings = this.#reader.readAll(message, (withdrawal) =>
       (withdrawal.timeMs === Infinity ? deaths : withdrawals).push(withdrawal),
     )
-    // A Sparkplug death means that the sender's last values must not fill later rows. This message's readings must
-    // count as later, even if a slow device clock dates them before their arrival, so backdate the death if necessary.
+    // A Sparkplug death ends the sender's held values. It must not end the values in this same message, which a slow
+    // device clock may date before the message's arrival. So date the death no later than the message's first reading.
     const endMs = Math.min(message.arrivedMs, readings[0]?.timeMs ?? Infinity)
     for (const death of deaths) this.#rowBuilder.withdraw(death, endMs)
     if (readings.length === 0 && totals.refused === refused && this.#lastSkip !== '') {

@@ -14,7 +14,7 @@ export const REJECTION_REASONS = {
   DigestMismatch: "The model's digest does not match the signed manifest.",
   ModelUnusable:
     'ONNX Runtime cannot load the model, the model fails on all-zero input, or it exceeds the memory or time limit.',
-  WeightsInvalid: 'The version is signed as safetensors, but its header is invalid.',
+  WeightsInvalid: 'The file should be in the safetensors format, but has an invalid header.',
   ModelSetAside:
     'The model repeatedly crashed the server while loading or during its first inferences. This pod does not retry it.',
   ModelFailing:

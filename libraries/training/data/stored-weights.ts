@@ -1,4 +1,4 @@
-/* Stores in a model's description by how much it overstates the odds of each class. */
+/* Class weights make a model overstate the odds of some classes. This stores those factors in the model's description. */
 import { type DataDescription, descriptionIn, withDescription } from './data-description.ts'
 
 /** Weights are rounded to this many digits, because exact ones would reveal each class's number of samples. */

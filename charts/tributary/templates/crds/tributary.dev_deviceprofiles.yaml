@@ -1796,7 +1796,7 @@ spec:
                   minimum: 0
                   description: Number of readings that were dropped because they were invalid or late, or because there was no space. The total covers the connected collectors, each since it last started. The number may lag, but is updated at least whenever it doubles.
                 sensors:
-                  description: Each sensor, summed over the connected collectors.
+                  description: Counts for each sensor, summed over the connected collectors.
                   maxItems: 16
                   type: array
                   items:
@@ -1829,7 +1829,7 @@ spec:
                       - devices
                       - droppedReadings
                 actuators:
-                  description: Each actuator, summed over the connected collectors.
+                  description: Counts for each actuator, summed over the connected collectors.
                   maxItems: 16
                   type: array
                   items:

@@ -162,7 +162,7 @@ function compareFields(
       timing,
       columns.flatMap(({ path, numbers }) => (numbers && path !== key ? [numbers] : [])),
     )
-    // A field that arrives alone cannot be the series name of another. Skip it, unless several values arrive at once.
+    // A message's only field has no other field to divide into series, unless several messages arrive at once.
     if (columns.every(({ path }) => path === key) && pattern.timing !== 'simultaneous') return []
     const isState = STATE_NAME.test(key) || distinct.every((text) => SWITCH_WORDS.has(text.toLowerCase()))
     const isSure = decide(pattern, kind, isState)

@@ -1,5 +1,5 @@
 // Implements `completion.offlineSeconds`: a round that has its quorum stops waiting for a node that has been
-// disconnected for that long. Every phase, from the survey to the evaluation, gets this time from `getOfflineMs`.
+// disconnected for that long. This applies to every phase, from the survey to the evaluation.
 import type { ReviewedIdentity } from '../server/identity.ts'
 import { isParticipant } from './authorization.ts'
 import type { Campaign } from './campaign.ts'

@@ -1,7 +1,7 @@
 """Warns if a Flower app seems to load the same data on every node, instead of each node's own data.
 
 Reading `partition-id` proves nothing, because most apps still pass it to a loader that no longer uses it. So the
-warning also requires that the data stays unopened. Linux's inotify reports that for native code and workers too.
+warning appears only if the app never opens the node's data. Linux's inotify also sees native code and subprocesses.
 """
 
 from __future__ import annotations
