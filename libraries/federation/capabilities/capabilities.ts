@@ -6,7 +6,7 @@ import { bypassesZone, failsNode, flag, reports, type Row } from './cells.ts'
 
 const CAMPAIGN_WAITS = { without: 'The campaign waits with `HubOutdated`.' }
 const MODEL_WAITS = { without: 'The EdgeModel waits with `HubOutdated`, and its nodes keep serving.' }
-const COLLECTOR_EXITS = 'It exits with a message that names the key, so it also stops collecting.'
+const COLLECTOR_EXITS = 'It exits, and so stops collecting. Its error names the field that it does not know.'
 const CANNOT_PROTECT = bypassesZone(
   'ProtectionNotSupported',
   'enforce clipping, maxSamples or privacy settings',
@@ -54,11 +54,11 @@ export const CAPABILITIES = {
     controller: 'Release 0.1.0 drops frozen image or audio layers, so its nodes fail with `GraphsUnusable`.',
     pod: 'The node fails with `DatasetUnreadable`, or with `GraphsUnusable` if layers are frozen.',
     agent: 'It accepts no files and has no `predict` for `reconstruct`. Actuators report `ModelMismatch`.',
-    collector: 'It exits if it has a camera, or an actuator that uses `class` or such a model.',
+    collector: 'It exits if it has a camera, or if an actuator uses `class` or a model with these features.',
   },
   tasks: {
     since: '0.3.0',
-    feature: 'Tasks. The row for the hub also applies to `patience`, `BestRound` and `augmentation`',
+    feature: 'Evaluation and Statistics tasks; for the hub, also `patience`, `BestRound` and `augmentation`',
     hub: flag('CampaignState', 'supportsTasks', CAMPAIGN_WAITS),
     pod: flag('ParticipantHello', 'runsTasks', failsNode('TaskNotSupported', NO_TASKS)),
   },
@@ -150,14 +150,14 @@ export const CAPABILITIES = {
   independentRows: {
     since: '0.4.0',
     feature: 'A new campaign with a `Rows` guarantee',
-    operator: 'The campaign keeps the split of 0.3.0, so **one row can change which others are held out**.',
+    operator: 'The campaign splits rows as 0.3.0 did, so **one row can change which others are held out**.',
     // A hub of 0.3.0 may finish its Rows campaigns, but would reject the settings of a new one.
     hub: { ...CAMPAIGN_WAITS, has: ({ known, revision }: CampaignState) => known || revision !== undefined },
     controller: {
       ...CANNOT_PROTECT,
       has: (hello: AggregatorHello) => hasCorrection(hello, 'independentRows'),
     },
-    pod: 'It exits with a message that names the key `independentRows`.',
+    pod: 'It exits with an error about the unknown setting `independentRows`.',
   },
   groups: {
     since: '0.4.0',
@@ -168,7 +168,7 @@ export const CAPABILITIES = {
   namedInputs: {
     since: '0.4.0',
     feature: 'Named `inputs`. With a single entry, only the operator and the hub must be current',
-    operator: 'It uses only the first entry, so the source or the data is rejected. Recreate the EdgeModel.',
+    operator: 'It uses only the first input, so the source or the data is rejected. Recreate the EdgeModel.',
     hub: flag('ModelState', 'supportsNamedInputs', MODEL_WAITS),
     pod: 'The node fails with `DatasetUnreadable` or `GraphsUnusable`.',
     agent: 'Release 0.3.0 rejects the version. Older agents accept tensors, but no columns or files.',
@@ -207,10 +207,10 @@ export const CAPABILITIES = {
   quantizedForms: {
     since: '0.4.0',
     feature: 'A quantized `.tflite` source, `quantization`',
-    operator: 'It ignores `quantization`, so the default limit applies. The status shows no withheld form.',
+    operator: 'It ignores `quantization`, so the defaults apply. The status omits that a form is withheld.',
     hub: 'It rejects the source.',
-    controller: 'Its nodes neither evaluate nor calibrate the form. `quantization.note` counts such nodes.',
-    pod: "The node neither evaluates nor calibrates the form. The version's `quantization.note` counts such nodes.",
+    controller: 'Its nodes neither evaluate nor calibrate the 8-bit form. `quantization.note` counts them.',
+    pod: "The node neither evaluates nor calibrates the 8-bit form. The version's `quantization.note` counts such nodes.",
     agent: 'Release 0.3.0 serves the version and its `.tflite` file, but omits the scales from metadata.',
   },
   preparedFiles: {
@@ -248,7 +248,7 @@ export const CAPABILITIES = {
   retrainingSplit: {
     since: '0.5.0',
     feature: 'A retraining that trains on its newest rows',
-    operator: 'Retrainings that it creates hold out all the newest rows, and keep that split.',
+    operator: 'Retrainings that it creates hold out all the newest rows, and never train on those rows.',
     hub: 'Newer pods train on the newest rows, but cannot confirm that they do. The retraining reports `OriginalSplitKept`.',
     controller: 'The same as for the hub.',
     pod: "A pod or site keeps the original campaign's split, and does not record the rows that it trains on. The retraining reports `OriginalSplitKept`.",
@@ -267,7 +267,7 @@ export const CAPABILITIES = {
     pod: {
       ...flag('ParticipantHello', 'growsTrees', failsNode('TreesNotSupported', NO_TREES)),
       without:
-        'With secure aggregation, it exits with a message that names the key `maskedSums`. Otherwise the node fails with `TreesNotSupported`.',
+        'With secure aggregation, it exits with an error about the unknown setting `maskedSums`. Otherwise the node fails with `TreesNotSupported`.',
     },
   },
   samplingRate: {
@@ -277,7 +277,7 @@ export const CAPABILITIES = {
       'It starts no round, and its CRD rejects every change to the campaign. A PrivacyBudget with `protects: Groups` stops all campaigns on its data set.',
     hub: flag('CampaignState', 'supportsSamplingRate', CAMPAIGN_WAITS),
     controller: flag('AggregatorHello', 'supportsSamplingRate', CANNOT_PROTECT),
-    pod: 'It exits with a message that names the key `samplingRate`, but **the round still counts as spent** for privacy. A site refuses the campaign.',
+    pod: 'It exits with an error about the unknown setting `samplingRate`, but **the epsilon of the round still counts as spent**. A site refuses the campaign.',
   },
   shortNames: {
     since: '0.5.0',
@@ -290,7 +290,7 @@ export const CAPABILITIES = {
     since: '0.5.0',
     feature: '`drift.periodSeconds`, `drift.limit`',
     hub: flag('ModelState', 'supportsDriftSettings', reports('Drifted', 'Unknown', NO_DRIFT_SETTINGS)),
-    agent: 'If it or its fetcher is older, it compares periods of one day.',
+    agent: 'If it or its fetcher is older, it measures drift over periods of one day.',
   },
   plantData: {
     since: '0.5.0',
@@ -339,9 +339,9 @@ export const CAPABILITIES = {
   },
   collectingSites: {
     since: '0.6.0',
-    feature: "A site's `--profile`, its policy's `acceptance`, and `later` with a site's own log",
+    feature: "A site's `--profile`, its policy's `acceptance`, and `later` labels from a site's own log",
     operator:
-      "The site reports `CenterOutdated`, and refuses campaigns that take labels from its log. It still collects, serves, and trains on files, but gets no campaign on a sensor's data. An actuator gets the fail-safe, unless a newer operator has already sent the site its model's columns and classes.",
+      "The site reports `CenterOutdated`, and refuses campaigns that take labels from its log. It still collects, serves, and trains on files, but gets no campaign on a sensor's data. An actuator gets its fail-safe command, unless a newer operator has already told the site the columns and classes of the actuator's model.",
     hub: 'Release 0.5.0 works.',
     site: "It does not start with `--profile`, with `acceptance`, or with a policy for a sensor's data set. If you remove these, it starts, but **its actuators get no command, not even the fail-safe**. It gets no campaign on a sensor's data, and refuses campaigns that take labels from its log.",
   },
