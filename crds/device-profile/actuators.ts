@@ -97,7 +97,7 @@ const Actuator = z
     repeatSeconds: seconds(0, 86_400)
       .optional()
       .describe(
-        'How often the actuator resends the current state, set point or failSafe payload. 0 means never. With MQTT 5, this is also how long the broker queues a command for an offline device. If `holdSeconds` is set, the broker queues it for only 1 s. Default: 30.',
+        'How often the actuator resends the current state, set point or failSafe payload. 0 means never. With MQTT 5, this is also how long the broker queues these payloads for an offline device. If `holdSeconds` is set, the broker queues them for only 1 s. A prediction that is sent once, for a rule engine, does not expire. Default: 30.',
       ),
     failSafe: FailSafe.optional(),
   })

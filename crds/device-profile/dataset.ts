@@ -123,7 +123,7 @@ export const Dataset = z
       .refine((path) => IS_PLAIN.test(path), `must be an absolute path ${LETTERS}`)
       .optional()
       .describe(
-        'Absolute path on every node of the profile. It names a file, such as /srv/x.csv, or a directory if `files` is set. Training pods mount the directory read-only; for a file, they mount its parent directory. The mounted directory cannot be /. Each row of a table is a sample. Nodes detect the format from the content.',
+        'Absolute path on every node of the profile. It names a file, such as /srv/x.csv, or a directory if `files` is set. Training pods mount the directory read-only; for a file, they mount its parent directory, but a container trainer gets only the file. The directory cannot be /. Each row of a table is a sample. Nodes detect the format from the content.',
       ),
     files: patternString(
       new RegExp(`^${PATTERN_PART}([/]${PATTERN_PART})*$`),

@@ -59,7 +59,7 @@ export const EdgeModelSpec = z
       .max(10_000)
       .optional()
       .describe(
-        'Number of versions to keep besides the latest. The hub deletes the files of older ones, unless they are still needed, such as by a node, by a campaign or for a rollback. If unset, all are kept.',
+        'Number of versions to keep besides the latest. The hub deletes the files of older ones, unless they are still needed, such as by a node, a pin, a rollback, an unfinished campaign or a pending export. If unset, all are kept.',
       ),
   })
   .meta(validations(...inputsRules, ...outputsRules))

@@ -16,7 +16,7 @@ const Selection = z
       ),
   })
   .describe(
-    'How each round chooses its nodes. If this field is set, rounds skip the nodes that are expected to miss the deadline. Now and then, a round asks a skipped node again, to see whether it has become faster. If this field is unset, the choice is random and includes slow nodes.',
+    'How each round chooses its nodes. If this field is set, rounds skip the nodes that are expected to miss the deadline. Now and then, a round asks a skipped node again, to see whether it has become faster, unless its declared link is too slow. If this field is unset, the choice is random and includes slow nodes.',
   )
 
 export const Participants = z

@@ -163,7 +163,7 @@ export const Evaluation = z
       .enum(['Tail', 'Random', 'Stratified', 'Groups'])
       .default('Tail')
       .describe(
-        "Which rows are held out. Tail: the last rows, or the newest if there is a time column. Time series need this split. Random: rows drawn with the seed. Stratified: like Random, but the same fraction of each class. Stratified needs one class label per sample. Groups: whole groups, such as patients, drawn with the seed. Groups needs the data set's groupBy. Use Tail for sensors and for tables that are reread in each round. docs/kinds/deviceprofile.md#held-out-samples compares the splits.",
+        "Which rows are held out. Tail: the last rows, or the newest if there is a time column. Time series need this split. Random: rows drawn with the seed. Stratified: like Random, but the same fraction of each class. Stratified needs one class label per sample. Random and Stratified do not work with windows or forecasts. Groups: whole groups, such as patients, drawn with the seed. Groups needs the data set's groupBy. Use Tail for sensors and for tables that are reread in each round. docs/kinds/deviceprofile.md#held-out-samples compares the splits.",
       ),
     metrics: z
       .array(MetricName)
