@@ -188,8 +188,9 @@ spec:
                       hostPath:
                         description: Absolute path on every node of the profile. It names a file, such as /srv/x.csv, or a directory
                           if `files` is set. Training pods mount the directory read-only; for a file, they
-                          mount its parent directory. The mounted directory cannot be /. Each row of a table
-                          is a sample. Nodes detect the format from the content.
+                          mount its parent directory, but a container trainer gets only the file. The
+                          directory cannot be /. Each row of a table is a sample. Nodes detect the format from
+                          the content.
                         type: string
                         maxLength: 1024
                       files:
@@ -1770,8 +1771,9 @@ spec:
                         maximum: 86400
                       repeatSeconds:
                         description: "How often the actuator resends the current state, set point or failSafe payload. 0 means never.
-                          With MQTT 5, this is also how long the broker queues a command for an offline
-                          device. If `holdSeconds` is set, the broker queues it for only 1 s. Default: 30."
+                          With MQTT 5, this is also how long the broker queues these payloads for an offline
+                          device. If `holdSeconds` is set, the broker queues them for only 1 s. A prediction
+                          that is sent once, for a rule engine, does not expire. Default: 30."
                         type: integer
                         minimum: 0
                         maximum: 86400

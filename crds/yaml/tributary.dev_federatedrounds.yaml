@@ -740,8 +740,8 @@ spec:
                             - Utility
                       description: How each round chooses its nodes. If this field is set, rounds skip the nodes that are expected
                         to miss the deadline. Now and then, a round asks a skipped node again, to see whether
-                        it has become faster. If this field is unset, the choice is random and includes slow
-                        nodes.
+                        it has become faster, unless its declared link is too slow. If this field is unset,
+                        the choice is random and includes slow nodes.
                     minCharge:
                       description: Minimum charge that a node on battery needs to take part in a round, such as 40%.
                       type: string
@@ -1839,9 +1839,10 @@ spec:
                       default: Tail
                       description: "Which rows are held out. Tail: the last rows, or the newest if there is a time column. Time
                         series need this split. Random: rows drawn with the seed. Stratified: like Random, but
-                        the same fraction of each class. Stratified needs one class label per sample. Groups:
-                        whole groups, such as patients, drawn with the seed. Groups needs the data set's
-                        groupBy. Use Tail for sensors and for tables that are reread in each round.
+                        the same fraction of each class. Stratified needs one class label per sample. Random
+                        and Stratified do not work with windows or forecasts. Groups: whole groups, such as
+                        patients, drawn with the seed. Groups needs the data set's groupBy. Use Tail for
+                        sensors and for tables that are reread in each round.
                         docs/kinds/deviceprofile.md#held-out-samples compares the splits. Default: Tail."
                       type: string
                       enum:

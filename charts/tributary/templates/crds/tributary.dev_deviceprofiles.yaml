@@ -183,7 +183,7 @@ spec:
                           - model
                         description: Sends each device's name, latest prediction and actuator state to the hub. The hub serves this record, the device's twin, to applications. Readings stay on the node. Logits are converted to probabilities, and an actuator's payload is cut to 256 characters. Requires `sensor`.
                       hostPath:
-                        description: Absolute path on every node of the profile. It names a file, such as /srv/x.csv, or a directory if `files` is set. Training pods mount the directory read-only; for a file, they mount its parent directory. The mounted directory cannot be /. Each row of a table is a sample. Nodes detect the format from the content.
+                        description: Absolute path on every node of the profile. It names a file, such as /srv/x.csv, or a directory if `files` is set. Training pods mount the directory read-only; for a file, they mount its parent directory, but a container trainer gets only the file. The directory cannot be /. Each row of a table is a sample. Nodes detect the format from the content.
                         type: string
                         maxLength: 1024
                       files:
@@ -1537,7 +1537,7 @@ spec:
                         minimum: 0
                         maximum: 86400
                       repeatSeconds:
-                        description: "How often the actuator resends the current state, set point or failSafe payload. 0 means never. With MQTT 5, this is also how long the broker queues a command for an offline device. If `holdSeconds` is set, the broker queues it for only 1 s. Default: 30."
+                        description: "How often the actuator resends the current state, set point or failSafe payload. 0 means never. With MQTT 5, this is also how long the broker queues these payloads for an offline device. If `holdSeconds` is set, the broker queues them for only 1 s. A prediction that is sent once, for a rule engine, does not expire. Default: 30."
                         type: integer
                         minimum: 0
                         maximum: 86400

@@ -1229,7 +1229,7 @@ spec:
                       fieldPath: .discard
                   description: Tells the hub how to continue if it has lost versions (`HubDataLost`), or if versions of an earlier EdgeModel with the same name exist (`AdoptionRequired`). You can leave these fields in Git afterward, because each affects only the UID or the versions that it names.
                 revisionHistoryLimit:
-                  description: Number of versions to keep besides the latest. The hub deletes the files of older ones, unless they are still needed, such as by a node, by a campaign or for a rollback. If unset, all are kept.
+                  description: Number of versions to keep besides the latest. The hub deletes the files of older ones, unless they are still needed, such as by a node, a pin, a rollback, an unfinished campaign or a pending export. If unset, all are kept.
                   type: integer
                   minimum: 0
                   maximum: 10000
