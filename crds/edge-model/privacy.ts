@@ -44,7 +44,7 @@ export const PrivacyStatus = z
       .max(8)
       .optional()
       .describe(
-        'Versions whose training `guarantees` does not cover. The list can name this version and its ancestors, which are the versions that it was trained from. It has at most the newest 8.',
+        'Versions whose training `guarantees` does not cover. The list can name this version and its ancestors, which are the versions that it was trained from. The list has at most the newest 8 versions.',
       ),
     metricError: z
       .number()

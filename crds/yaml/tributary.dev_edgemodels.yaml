@@ -1783,8 +1783,8 @@ spec:
                             description: Total privacy loss of the version and its ancestors, for each `dataset` and `protects`.
                           unprotected:
                             description: Versions whose training `guarantees` does not cover. The list can name this version and its
-                              ancestors, which are the versions that it was trained from. It has at most the
-                              newest 8.
+                              ancestors, which are the versions that it was trained from. The list has at most
+                              the newest 8 versions.
                             maxItems: 8
                             type: array
                             items:

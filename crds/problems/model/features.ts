@@ -190,7 +190,7 @@ export const FEATURES = {
     conditions: { OutsideGuarantee: 'Warning' },
     advice: info(
       'The privacy guarantee covers training. It does not cover the reports and predictions that nodes send while they serve the model.',
-      'If requests contain the protected data, remove what the message names: see docs/concepts/threat-model.md.',
+      'If requests for predictions contain the protected data, turn off the features that the message names. See docs/concepts/threat-model.md.',
       DESCRIBE_MODEL,
     ),
   },

@@ -26,7 +26,7 @@ export const FAILURE_REASONS = {
     "The pod's work directory is not writable: the disk is full or read-only, or permission is denied.",
   UpdateRefused: 'The hub rejected the finished update. The message contains its reason.',
   MaskingRejected:
-    'The pod rejected a step of secure aggregation, because the step could have revealed an update or the pod has lost its keys. The message names the rule.',
+    'The pod rejected a step of secure aggregation, because the step could have revealed an update or the pod has lost its keys. The message gives the exact cause.',
   TrainerCrashed:
     'The training thread exited without a result, or a container trainer restarted three times during one task, usually because it ran out of memory.',
   TrainerFailed:
