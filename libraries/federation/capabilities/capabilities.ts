@@ -150,8 +150,7 @@ export const CAPABILITIES = {
   independentRows: {
     since: '0.4.0',
     feature: 'A new campaign with a `Rows` guarantee',
-    operator:
-      'The campaign splits rows as 0.3.0 did, so **adding a row can change which other rows are held out**.',
+    operator: 'As in 0.3.0, **adding a row can change which other rows are held out**.',
     // A hub of 0.3.0 may finish its Rows campaigns, but would reject the settings of a new one.
     hub: { ...CAMPAIGN_WAITS, has: ({ known, revision }: CampaignState) => known || revision !== undefined },
     controller: {
@@ -219,7 +218,7 @@ export const CAPABILITIES = {
     feature:
       "A data set's `columns`, `stepSeconds`, `sheet` and `time.pattern`; a sensor's `Count`, `validRange` and `whenMissing`",
     operator: 'It **ignores the new fields**.',
-    hub: "It lists a node's metrics even if they rest on fewer than the minimum count of readings, because held values repeat.",
+    hub: "It lists a node's metrics even if they rest on too few readings, because repeats of a held value count.",
     pod: 'The node fails with `DatasetUnreadable`.',
     collector: COLLECTOR_EXITS,
   },
