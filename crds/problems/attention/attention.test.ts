@@ -275,7 +275,7 @@ it.each([
 ])('says after a rollback whether an offline node with version %i has the rejected one', (version, text) => {
   const status: EdgeModelStatus = {
     conditions: [aCondition('RolledOut', 'RolledBack')],
-    rollout: { rejection: { version: 5, reason: 'Aborted' } },
+    rollout: { rejection: { version: 5, reason: 'Aborted' }, heldNodes: 0 },
     agents: [{ ...OFFLINE, version }],
   }
   expect(showModel(status, { rollout: {}, serving: {} })).toBe(text)
