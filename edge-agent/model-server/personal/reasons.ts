@@ -1,6 +1,7 @@
 // All reasons why an agent may serve the global model although the node trained personal parameters for the version.
 export const PERSONAL_REASONS = {
-  ParametersExpired: "The node no longer has its parameters of the version's round.",
+  ParametersExpired:
+    'The node no longer has its personal parameters from the round that produced the version.',
   ParametersUnreadable:
     'The file cannot be read, is too large or damaged, or has values that are not finite.',
   ParametersMismatch:
