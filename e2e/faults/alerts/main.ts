@@ -2,7 +2,7 @@
  * `make faults T=e2e/faults/alerts`: injects faults one by one. Each must fire its alert in a real Prometheus, `why`
  * must name its cause, and the alert must resolve after the repair.
  */
-import { deployModel } from '#e2e/product/campaign-namespace.ts'
+import { deployModel, EXAMPLE } from '#e2e/product/campaign-namespace.ts'
 import { waitForCompletion, waitForRollout } from '#e2e/product/campaign-status.ts'
 import { listObjects, NAMESPACE } from '#e2e/product/install.ts'
 import { withRequestLoad } from '#e2e/product/request-load.ts'
@@ -17,7 +17,7 @@ import { breakAgentsAndStopOperator, cutNode, damageDataSet, EDGE_NODES, failGat
 import { installWithMonitoring, OPERATOR_REPLICAS, startPrometheus } from './install.ts'
 import { Observer } from './observer.ts'
 import { silenceSensor } from './silent-sensor.ts'
-import { MODEL, startCampaign, TIMEOUT_MS } from './workload.ts'
+import { MODEL, runWithEvaluator, startCampaign, TIMEOUT_MS } from './workload.ts'
 
 const CLUSTER: ClusterChoice = {
   name: 'alerts',
@@ -75,6 +75,11 @@ async function checkHealthyWork(observer: Observer): Promise<void> {
     await waitForCompletion(cluster, campaign, TIMEOUT_MS)
     await waitForRollout(cluster, MODEL, TIMEOUT_MS, 'v2')
   })
+  // Some panels have data only if a round leaves nodes out, or if a campaign has evaluators.
+  const participants = { profiles: [EXAMPLE], perRound: 1 }
+  const sampled = await startCampaign(cluster, 'sampled', { participants }, { minUpdates: 1 })
+  await waitForCompletion(cluster, sampled, TIMEOUT_MS)
+  await runWithEvaluator(cluster, EDGE_NODES[1])
   const find = async (query: string): Promise<string[]> =>
     (await prometheus.queryRange(query, startMs)).map(({ metric }) => JSON.stringify(metric))
   observer.expectNone('healthy work: alerts', 'alerts', await find('ALERTS{alertstate="firing"}'))

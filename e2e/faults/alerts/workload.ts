@@ -1,7 +1,7 @@
 // The model and the campaigns that the faults hit.
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { EXAMPLE, withSpec } from '#e2e/product/campaign-namespace.ts'
-import type { Ref } from '#e2e/product/campaign-status.ts'
+import { type Ref, waitForCompletion } from '#e2e/product/campaign-status.ts'
 import { apply } from '#e2e/product/device-scenario.ts'
 import { readManifest } from '#e2e/product/example.ts'
 
@@ -30,6 +30,17 @@ export async function startCampaign(
   })
   await apply(cluster, MODEL, { ...manifest, metadata: { name } })
   return { namespace: MODEL.namespace, name }
+}
+
+/** Completes a campaign in which `node` only evaluates. The campaign stays, so that Prometheus scrapes its result. */
+export async function runWithEvaluator(cluster: Cluster, node: string): Promise<void> {
+  const name = 'evaluated'
+  const { spec, ...profile } = await readManifest(EXAMPLE, 'device-profile')
+  const nodeSelector = { matchLabels: { 'kubernetes.io/hostname': node } }
+  await apply(cluster, MODEL, { ...profile, metadata: { name }, spec: { ...spec, nodeSelector } })
+  const campaign = await startCampaign(cluster, name, { evaluators: { profiles: [name] } }, { minUpdates: 1 })
+  await waitForCompletion(cluster, campaign, TIMEOUT_MS)
+  await cluster.kubectl(['delete', 'deviceprofile', name, `--namespace=${MODEL.namespace}`])
 }
 
 export async function deleteCampaign(cluster: Cluster, { namespace, name }: Ref): Promise<void> {
