@@ -11,6 +11,7 @@ import { run } from '#build/common/run.ts'
 import { imageReference } from '#build/images/build.ts'
 import { row, type Row } from '#build/report/rows.ts'
 import { CLI_PROGRAM } from '#cli/testing/entry.ts'
+import { COMPONENTS, LABELS } from '#crds/common/names.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { fetchOnNode } from '#e2e/cluster/fetch-on-node.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
@@ -207,9 +208,11 @@ async function listContainers(cluster: Cluster): Promise<string[]> {
       ({ metadata, spec }) =>
         [NAMESPACE, REF.namespace].includes(metadata.namespace ?? '') && spec?.nodeName !== OLD,
     )
-    .map(({ metadata, status }) => {
+    .map(({ metadata, spec, status }) => {
       const { restartCount, lastState } = status?.containerStatuses?.[0] ?? {}
-      return `${metadata.name} ${metadata.uid} ${restartCount} ${JSON.stringify(lastState)}`
+      // The cut node sits out several rounds, so the operator may replace its training pod as idle when it returns.
+      const mayBeIdle = spec?.nodeName === CUT && metadata.labels?.[LABELS.component] === COMPONENTS.training
+      return `${metadata.name} ${mayBeIdle ? '' : metadata.uid} ${restartCount} ${JSON.stringify(lastState)}`
     })
 }
 
