@@ -1,6 +1,6 @@
 module tributary.dev/e2e/tools/helm-controller
 
-go 1.25.0
+go 1.27.0
 
 tool github.com/k3s-io/helm-controller
 

@@ -1,6 +1,6 @@
 module tributary.dev/e2e/tools/kind
 
-go 1.24.0
+go 1.27.0
 
 tool sigs.k8s.io/kind
 

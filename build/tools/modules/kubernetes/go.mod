@@ -1,6 +1,6 @@
 module tributary.dev/e2e/tools/kubernetes
 
-go 1.24.0
+go 1.27.0
 
 godebug default=go1.24
 
