@@ -18,7 +18,7 @@ jobs:
   build:
     runs-on: ubuntu-24.04
     # The images take their C library from the Debian release that builds them.
-    container: node:24-bookworm
+    container: node:26-bookworm
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
@@ -28,6 +28,12 @@ jobs:
         with:
           micromamba-version: 2.9.0-0
           init-shell: none
+      - name: Install GCC
+        # Debian 12's is too old. conda's specs would write a library search path into the native kernels.
+        run: |
+          micromamba create --yes --prefix /opt/tools --override-channels --channel conda-forge gcc=16
+          rm /opt/tools/lib/gcc/*/*/specs
+          echo /opt/tools/bin >> "$GITHUB_PATH"
       - run: make release
         env:
           RELEASE_URL: ${{ github.server_url }}/${{ github.repository }}/releases/download/${{ github.ref_name }}

@@ -15,8 +15,8 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     container:
-      # The tests need root, Python 3.11 and the packages of Debian 12.
-      image: node:24-bookworm
+      # The tests need root and the packages of Debian 12.
+      image: node:26-bookworm
       # The test cluster creates namespaces and mounts. It also enables cgroup controllers, which fails in a private cgroup
       # namespace, whose root has processes. Without --init, nothing would reap the cluster's stopped processes.
       options: --privileged --cgroupns=host --init
@@ -31,6 +31,12 @@ jobs:
         with:
           micromamba-version: 2.9.0-0
           init-shell: none
+      - name: Install GCC and Python
+        # Debian 12's are too old. conda's specs would write a library search path into the native kernels.
+        run: |
+          micromamba create --yes --prefix /opt/tools --override-channels --channel conda-forge gcc=16 "python=$(cat .python-version)"
+          rm /opt/tools/lib/gcc/*/*/specs
+          echo /opt/tools/bin >> "$GITHUB_PATH"
       # The checkout belongs to the runner's user, so git would reject it for root.
       - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - run: make test

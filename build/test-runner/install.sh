@@ -22,10 +22,15 @@ need() { # <command> <Debian packages> <purpose>
   packages+=($2)
 }
 
-need npm npm 'Node.js 20 or newer with npm, to fetch the packages (https://nodejs.org)'
+has_c23() { cc -std=c23 -fsyntax-only -x c /dev/null 2> /dev/null; }
+
+need npm npm 'Node.js 26 with npm, to fetch the packages (https://nodejs.org)'
 if [ "${1-}" != demo ]; then
   need git git 'to detect changes in generated files'
-  need cc 'gcc libc6-dev' 'a C compiler, to build the native kernels'
+  if ! has_c23; then
+    printf 'The native kernels need a compiler for C23 as cc. Install GCC 16 and run make again.\n' >&2
+    exit 1
+  fi
 fi
 
 has_go() { [[ $(go env GOVERSION 2> /dev/null) =~ ^go1\.([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -ge 21 ]; }
@@ -62,7 +67,7 @@ installed() { node_modules/.bin/node build/test-runner/installed.ts "$@"; }
 # Links the system Node.js into node_modules/.bin. If it is too old, installs the version in package-lock.json instead.
 provide_node() {
   local node package
-  node=$(node -p 'parseInt(process.versions.node) >= 24 ? process.execPath : ""')
+  node=$(node -p 'parseInt(process.versions.node) >= 26 ? process.execPath : ""')
   if [ -z "$node" ]; then
     # Same binary package that the "node" package downloads; it has a different name on Apple silicon.
     package=$(node -p '
@@ -95,8 +100,8 @@ if ! installed 2> /dev/null; then
   npm ci --loglevel=error
   installed
 fi
-# Without a C compiler, the demo falls back to the TypeScript kernels.
-if [ "${1-}" != demo ] || command -v cc > /dev/null; then
+# Without a compiler for C23, the demo falls back to the TypeScript kernels.
+if has_c23; then
   node_modules/.bin/node libraries/kernels/native/build.ts
 fi
 node_modules/.bin/node build/dashboard/main.ts

@@ -7,6 +7,7 @@ import { expect, it } from 'vitest'
 
 const INSTALLS = 'Installing the packages'
 const STOPS = 'Install micromamba'
+const C23 = { cc: 'exit 0' }
 const OTHERS = ['weed', 'oras', 'duckdb']
 
 it.each([
@@ -19,15 +20,24 @@ it.each([
   { target: 'cluster', programs: [], want: STOPS },
   { target: '', programs: [], want: INSTALLS },
 ])('says $want for the target $target with Go $go and $programs', ({ target, go, programs, want }) => {
-  expect(install(target, ['npm', 'git', 'cc', ...programs], go ? { go: `echo go${go}` } : {})).toContain(want)
+  expect(
+    install(target, ['npm', 'git', ...programs], { ...C23, ...(go && { go: `echo go${go}` }) }),
+  ).toContain(want)
 })
 
 it.each([
   { target: '', want: 'apt-get update' },
   { target: 'build', want: 'Install them and run make again' },
-])('says $want to root if the target $target lacks a compiler', ({ target, want }) => {
-  const root = { id: 'echo 0', 'apt-get': 'echo apt-get "$@" >&2; exit 1' }
-  expect(install(target, ['npm', 'git'], root)).toContain(want)
+])('says $want to root if the target $target lacks git', ({ target, want }) => {
+  const root = { ...C23, id: 'echo 0', 'apt-get': 'echo apt-get "$@" >&2; exit 1' }
+  expect(install(target, ['npm'], root)).toContain(want)
+})
+
+it.each([
+  { target: 'build', want: 'Install GCC 16' },
+  { target: 'demo', want: 'Installing the packages that the demo needs' },
+])('says $want if the compiler rejects C23 for the target $target', ({ target, want }) => {
+  expect(install(target, ['npm', 'git', 'cc'], {})).toContain(want)
 })
 
 /** Returns the script's stderr. `failing` and `scripts` are the only programs on the PATH. */

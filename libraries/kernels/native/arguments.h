@@ -5,7 +5,6 @@
 #define NAPI_VERSION 8
 #include <node_api.h>
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "kernels.h"

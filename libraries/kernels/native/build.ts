@@ -18,7 +18,7 @@ export function addonName(architecture: Architecture): string {
 
 // -ffp-contract=off disables fused multiply-add, which keeps sums bit-identical to the TypeScript kernels.
 const commonFlags = [
-  '-std=c11',
+  '-std=c23',
   '-O3',
   '-ffp-contract=off',
   '-fno-math-errno',

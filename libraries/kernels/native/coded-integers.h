@@ -3,7 +3,6 @@
 #ifndef TRIBUTARY_CODED_INTEGERS_H
 #define TRIBUTARY_CODED_INTEGERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 
