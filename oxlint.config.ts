@@ -101,6 +101,8 @@ export default defineConfig({
           'error',
           { considerDefaultExhaustiveForUnions: true, allowDefaultCaseForExhaustiveSwitch: true },
         ],
+        // The rule rejects `once(process, 'SIGINT')`, because Node.js's types declare `process` as an interface.
+        'typescript/no-unsafe-class-instance-assignment': 'off',
         'typescript/explicit-module-boundary-types': 'error',
         'typescript/restrict-template-expressions': ['error', { allowNumber: true, allowBoolean: true }],
         'typescript/no-confusing-void-expression': ['error', { ignoreArrowShorthand: true }],

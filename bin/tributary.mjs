@@ -5,8 +5,8 @@
 const major = Number(process.versions.node.split('.')[0])
 const bundle = new URL('../program/main.mjs', import.meta.url)
 
-if (major < 24) {
-  process.stderr.write(`tributary: needs Node.js 24 or newer; this is ${process.versions.node}\n`)
+if (major < 26) {
+  process.stderr.write(`tributary: needs Node.js 26 or newer; this is ${process.versions.node}\n`)
   process.exitCode = 2
 } else {
   import('node:fs').then(({ existsSync }) => (existsSync(bundle) ? import(bundle.href) : runSources()))

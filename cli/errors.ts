@@ -14,11 +14,9 @@ export async function runAndReportErrors(run: () => Promise<void>): Promise<void
 
 /** Joins a multi-line message, such as a schema error with one issue per line. */
 function toSingleLine(message: string): string {
-  return (
-    message
-      // eslint-disable-next-line tributary/no-message-parsing -- zod marks each issue with this sign
-      .replace('✖ ', '')
-      .replaceAll(/\s*\n✖/g, ';')
-      .replaceAll(/\s*\n\s*/g, ' ')
-  )
+  return message
+    // eslint-disable-next-line tributary/no-message-parsing -- zod marks each issue with this sign
+    .replace('✖ ', '')
+    .replaceAll(/\s*\n✖/g, ';')
+    .replaceAll(/\s*\n\s*/g, ' ')
 }

@@ -31,7 +31,7 @@ beforeAll(async () => {
 
 function publicPem(type: 'ed25519' | 'x25519'): string {
   const { publicKey } = type === 'ed25519' ? generateKeyPairSync(type) : generateKeyPairSync('x25519')
-  return publicKey.export({ type: 'spki', format: 'pem' }).toString()
+  return publicKey.export({ type: 'spki', format: 'pem' })
 }
 
 describe('readSettings', () => {

@@ -3,7 +3,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, expect, it } from 'vitest'
 import { readDatasetConfiguration } from '#data-readers/configuration.ts'
 import { readDataset } from '#data-readers/dataset.ts'
@@ -236,7 +236,7 @@ function listReleases(campaign: Campaign, { update, result }: NonNullable<Awaite
 it('sends nothing that comes from fewer samples than minCount, or from a column that is not listed', async () => {
   const seen = new Set<string>()
   await fc.assert(
-    fc.asyncProperty(Campaign, async (campaign) => {
+    fc.property(Campaign, async (campaign) => {
       const sent = await run(campaign, FILES[0]!)
       expect(await run(campaign, FILES[1]!)).toEqual(sent)
       const releases = sent ? listReleases(campaign, sent) : []

@@ -91,9 +91,7 @@ export class Tributary {
   /** Memory, in MB, of the two processes that the chart runs on each node. They follow the hub but have no model. */
   async agentMemory(settleMs: number): Promise<Memory> {
     const program = join(import.meta.dirname, '../../dist/edge-agent/main.mjs')
-    const publicKey = generateKeyPairSync('ed25519')
-      .publicKey.export({ type: 'spki', format: 'pem' })
-      .toString()
+    const publicKey = generateKeyPairSync('ed25519').publicKey.export({ type: 'spki', format: 'pem' })
     const flags = ['--state-folder', join(this.#dir, 'agent')]
     const env = { TRIBUTARY_SIGNING_PUBLIC_KEY: publicKey }
     const agent = startProcess(process.execPath, [program, 'serve', ...flags, '--port', '0'], { env })
@@ -115,9 +113,7 @@ export class Tributary {
     const certificate = await testCertificate()
     const modelFile = join(this.#dir, 'model')
     writeFileSync(modelFile, this.#workload.createModel())
-    const signingKey = generateKeyPairSync('ed25519')
-      .privateKey.export({ type: 'pkcs8', format: 'pem' })
-      .toString()
+    const signingKey = generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' })
     const settings: HubSettings = { directory: join(this.#dir, 'hub'), certificate, signingKey, modelFile }
     const hub = startProcess(process.execPath, [HUB, JSON.stringify(settings)], { env: {} })
     this.#processes.push(hub)

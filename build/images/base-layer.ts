@@ -13,7 +13,10 @@ const modulesDir = path.join(checkoutFolder, 'node_modules')
 
 /** Unpacks the Debian packages that provide the images' libraries and certificates. */
 export async function unpackBasePackages(architecture: Architecture): Promise<UnpackedPackages> {
-  return unpackPackages(['libc6', 'libgcc-s1', 'libstdc++6', 'libvulkan1', 'ca-certificates'], architecture)
+  return unpackPackages(
+    ['libc6', 'libgcc-s1', 'libstdc++6', 'libatomic1', 'libvulkan1', 'ca-certificates'],
+    architecture,
+  )
 }
 
 export async function makeBase(root: string, architecture: Architecture): Promise<void> {

@@ -38,7 +38,7 @@ export async function bundleTogether(entries: Readonly<Record<string, string>>, 
       bundle: true,
       platform: 'node',
       format: 'esm',
-      target: 'node24',
+      target: 'node26',
       banner: { js: requireBanner },
       plugins: [parts, requireOnUse, dropUnusedGrpc, dropKubernetesClients],
       // A dependency of node-opcua optionally uses proper-lockfile. Tributary does not need it.

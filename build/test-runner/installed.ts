@@ -33,9 +33,9 @@ if (stale.length > 0) {
 }
 // With --omit=dev (used by the demo), a newer system Node.js is accepted too.
 const major = Number.parseInt(process.versions.node)
-if (omitDev ? major < 24 : major !== 24) {
+if (omitDev ? major < 26 : major !== 26) {
   process.stderr.write(
-    `node_modules/.bin/node is ${process.version}, v24 is needed: was npm ci run with --ignore-scripts?\n`,
+    `node_modules/.bin/node is ${process.version}, v26 is needed: was npm ci run with --ignore-scripts?\n`,
   )
   process.exitCode = 1
 }

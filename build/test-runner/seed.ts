@@ -1,4 +1,4 @@
 // Fixes the property test seed so that results are reproducible. Set SEED, e.g. SEED=7, to generate other cases.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 fc.configureGlobal({ seed: Number(process.env['SEED'] ?? 1) })

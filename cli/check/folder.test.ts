@@ -1,7 +1,7 @@
 import { mkdtempDisposableSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { pino } from 'pino'
 import { expect, it } from 'vitest'
 import { startTestCompiler } from '#hub/testing/compiler.ts'
@@ -83,7 +83,7 @@ it('passes exactly the folders whose first round succeeds', { timeout: 300_000 }
     fc.shuffledSubarray(harmless, { maxLength: 4 }),
     fc.subarray(harmful, { maxLength: 1 }),
   )
-  const property = fc.asyncProperty(mutations, async ([first, second]) => {
+  const property = fc.property(mutations, async ([first, second]) => {
     using folder = createFolder([...second, ...first])
     // `check` has rejected invalid manifests before it gets to the folder.
     const report = await checkFolder(folder.path, NOW).catch((error: unknown) => {

@@ -58,8 +58,7 @@ it('rejects a key of another kind', () => {
     type: 'spki',
     format: 'pem',
   })
-  for (const text of [pem.toString(), 'text'])
-    expect(() => parseKeys(text, 'k')).toThrow('k is not an Ed25519')
+  for (const text of [pem, 'text']) expect(() => parseKeys(text, 'k')).toThrow('k is not an Ed25519')
 })
 
 it('chooses the file for a format', () => {

@@ -118,15 +118,13 @@ function readTail({ log: path, exits }: TrainerRecord): string[] {
     const { start = 0, end = fstatSync(file).size } = exits.at(-1)?.output ?? {}
     const buffer = Buffer.alloc(Math.max(0, Math.min(TAIL.bytes, end - start)))
     const length = readSync(file, buffer, { position: end - buffer.length })
-    return (
-      stripVTControlCharacters(buffer.toString('utf8', 0, length))
-        .split('\n')
-        // A progress bar overwrites its line.
-        .map((line) => line.trimEnd().split('\r').at(-1) ?? '')
-        .filter((line, index, lines) => line !== '' && line !== lines[index - 1])
-        .slice(-TAIL.lines)
-        .map((line) => escapeControlChars(line.replaceAll('\t', '  ')))
-    )
+    return stripVTControlCharacters(buffer.toString('utf8', 0, length))
+      .split('\n')
+      // A progress bar overwrites its line.
+      .map((line) => line.trimEnd().split('\r').at(-1) ?? '')
+      .filter((line, index, lines) => line !== '' && line !== lines[index - 1])
+      .slice(-TAIL.lines)
+      .map((line) => escapeControlChars(line.replaceAll('\t', '  ')))
   } finally {
     closeSync(file)
   }

@@ -35,12 +35,12 @@ const REJECTED: Record<string, readonly Import[]> = {
     ['charts', '#build/common/run.ts'],
     ['cli/libraries/local', '#e2e/cluster/wait.ts'],
     ['cli', '#build/common/run.ts'],
-    ['cli', '#bench/fleet/steps.ts'],
+    ['cli', '../bench/fleet/steps.ts'],
   ],
   'examples-only-in-cli': [['cli/libraries/simulation', '../../../examples/digits/samples.ts']],
   'no-bench-in-tooling': [
-    ['e2e', '#bench/fleet/steps.ts'],
-    ['build', '#bench/fleet/steps.ts'],
+    ['e2e', '../bench/fleet/steps.ts'],
+    ['build', '../bench/fleet/steps.ts'],
   ],
   'no-charts-in-product': [
     ['hub', '#charts/rbac.ts'],

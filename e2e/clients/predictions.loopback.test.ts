@@ -56,7 +56,7 @@ beforeAll(async () => {
   const port = await findStablePort()
   address = `127.0.0.1:${port}`
   const flags = ['agent', '--state-folder', path.join(folder, 'state'), '--port', String(port)]
-  const key = KEYS.publicKey.export({ type: 'spki', format: 'pem' }).toString()
+  const key = KEYS.publicKey.export({ type: 'spki', format: 'pem' })
   const environment = { TRIBUTARY_SIGNING_PUBLIC_KEY: key }
   agent = await startEdgeProcess(folder, flags, { hub: hub.endpoint, environment })
   await writeFile(path.join(folder, 'red.png'), plainPng('red'))

@@ -84,9 +84,7 @@ export class CertificateAuthority {
 
 /** Generates the key that signs service account tokens. Kubernetes derives the public key from it. */
 export function generateServiceAccountKey(): string {
-  return generateKeyPairSync('ec', { namedCurve: 'P-256' })
-    .privateKey.export({ type: 'sec1', format: 'pem' })
-    .toString()
+  return generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'sec1', format: 'pem' })
 }
 
 async function generateKeys(): Promise<webcrypto.CryptoKeyPair> {

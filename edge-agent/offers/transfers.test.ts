@@ -1,5 +1,5 @@
 import { generate, type Option, type Packet, parse } from 'coap-packet'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import { computeDigest } from '#util/digest.ts'
@@ -57,8 +57,8 @@ describe('CoAP', () => {
     expect(ask(request).code).toBe(code)
   })
 
-  it('never answers with more bytes than a request has, unless it names an offered digest', () => {
-    fc.assert(
+  it('never answers with more bytes than a request has, unless it names an offered digest', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0x40, max: 0x7f }), fc.nat(5), fc.uint8Array(), (first, code, rest) => {
         const request = Buffer.from([first, code, ...rest])
         expect(respondToCoap(request, find, 1)?.length ?? 0).toBeLessThanOrEqual(request.length)

@@ -17,7 +17,7 @@ export const KEYS = generateKeyPairSync('ed25519')
 
 /** Environment variables that make a process trust KEYS. */
 export const SIGNING = {
-  TRIBUTARY_SIGNING_PUBLIC_KEY: KEYS.publicKey.export({ type: 'spki', format: 'pem' }).toString(),
+  TRIBUTARY_SIGNING_PUBLIC_KEY: KEYS.publicKey.export({ type: 'spki', format: 'pem' }),
 }
 
 /** y = factor · x, for x of shape [batch, 3]. */

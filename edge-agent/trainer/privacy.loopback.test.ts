@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { pino } from 'pino'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 
@@ -112,7 +112,7 @@ describe.each(['rows.csv', 'rows.csv.gz'])('a training pod whose data set is %s'
 
   it('never reveals the contents of a malformed file', async () => {
     await fc.assert(
-      fc.asyncProperty(file, async (content) => {
+      fc.property(file, async (content) => {
         await writeFile(path, content)
         expect(await train()).not.toContain(MARKER)
       }),

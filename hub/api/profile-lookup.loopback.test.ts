@@ -88,7 +88,7 @@ it('finds the deleted profile of a connected collector with one list a minute', 
 it('ends the stream of a collector whose profile is deleted while it is connected', async () => {
   const stream = scenario.clients.collection.report(bearer(podToken('a')))
   let ending: unknown
-  stream.on('error', (error) => (ending = error))
+  stream.on('error', (error: Error) => (ending = error))
   stream.write(collectorReport({}))
   await once(stream, 'data')
   profiles = []

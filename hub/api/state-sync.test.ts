@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import {
   Change_Kind as Kind,
@@ -68,7 +68,7 @@ const step = fc.record({
 describe('state that the operator reassembles from diffs', () => {
   it("equals the hub's state despite restarts and lost responses", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 12 }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 12 }), async (steps) => {
         let state = CampaignState.fromPartial({})
         let restarts = 0
         let hub = createHub(() => state)

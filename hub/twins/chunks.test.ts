@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { CHUNK_LENGTH, generateEvents, generatePage, type Source } from './chunks.ts'
 import { TwinEncoder } from './encoder.ts'
@@ -62,8 +62,8 @@ describe('a stream', () => {
   })
   const scopes = fc.constantFrom<TwinScope>(CITY, { ...CITY, profile: 'roadside' })
 
-  it('gives an exact copy through any changes, cut connections and hub restarts', () => {
-    fc.assert(
+  it('gives an exact copy through any changes, cut connections and hub restarts', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 20, maxLength: 60 }), scopes, (steps, scope) => {
         let store = createStore(250)
         let source = toSource(store)

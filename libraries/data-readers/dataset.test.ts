@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import type { Samples, TrainingManifest } from '#training/index.ts'
@@ -241,8 +241,8 @@ describe('splitSamples', () => {
     expect(drawSplit(1)).not.toEqual([...Array(20).keys()].map((index) => index + 80))
   })
 
-  it('assigns each row and its label to exactly one side of the split', () => {
-    fc.assert(
+  it('assigns each row and its label to exactly one side of the split', async () => {
+    await fc.assert(
       fc.property(splits, ({ count, ...split }) => {
         const { training, heldOut } = splitSamples(createSamples(count), split, 'rows.csv')
         const labels = [...training.y, ...heldOut.y].sort((a, b) => a - b)

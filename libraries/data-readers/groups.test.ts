@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
@@ -78,9 +78,9 @@ describe('a Groups split', () => {
     expect(new Set(counts)).toEqual(new Set(want))
   })
 
-  it('gives each side a group, and misses the wanted number by less than one group', () => {
+  it('gives each side a group, and misses the wanted number by less than one group', async () => {
     const sizes = fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 2, maxLength: 20 })
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, fc.nat(), fc.nat(), (all, wanted, seed) => {
         const groups = Float64Array.from(all.flatMap((size, id) => new Array<number>(size).fill(id)))
         const target = 1 + (wanted % (groups.length - 1))

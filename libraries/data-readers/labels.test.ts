@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
@@ -86,7 +86,7 @@ describe('a forecast', () => {
 
   it('shares no time between training and held-out samples, and no sample between groups', async () => {
     const size = fc.integer({ min: 1, max: 4 })
-    const property = fc.asyncProperty(size, size, size, async (rows, ahead, steps) => {
+    const property = fc.property(size, size, size, async (rows, ahead, steps) => {
       // A value is its time, plus 100 in the second group.
       const columns = { t: [...count(50), ...count(50)], y: [...count(50), ...count(50, 100)] }
       const table = await read(

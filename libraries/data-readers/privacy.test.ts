@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gzipSync, zstdCompressSync } from 'node:zlib'
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 
 import { readTable } from './read.ts'
@@ -149,7 +149,7 @@ it.each([1, 2, 3, 4])('never quotes the contents of a malformed text file (seed 
   const path = join(folder, 'rows.csv')
   let rejected = 0
   await fc.assert(
-    fc.asyncProperty(file, labelColumns, settings, async (content, labels, given) => {
+    fc.property(file, labelColumns, settings, async (content, labels, given) => {
       writeFileSync(path, content)
       const { message, isRefused } = await readTable(path, labels, { ...LIMITS, ...given }).then(
         ({ notes = [] }) => ({ message: getNoteTexts(notes).filter(isAboutFile).join(), isRefused: false }),
@@ -167,7 +167,7 @@ it('never quotes the contents of a malformed typed file', async () => {
   const path = join(folder, 'typed')
   let rejected = 0
   await fc.assert(
-    fc.asyncProperty(typedFile, labelColumns, settings, async ({ write, columns, damage }, labels, given) => {
+    fc.property(typedFile, labelColumns, settings, async ({ write, columns, damage }, labels, given) => {
       write(path, columns)
       if (damage) await writeFile(path, corrupt(await readFile(path), damage))
       const message = await readTable(path, labels, { ...LIMITS, ...given }).then(() => '', String)

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gzipSync, zstdCompressSync } from 'node:zlib'
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 
 import { type SampleTable, type TableOptions, readTable } from './read.ts'
@@ -370,7 +370,7 @@ describe('readTable', () => {
     const number = fc.float({ noNaN: true, noDefaultInfinity: true })
     const rows = fc.array(fc.tuple(number, number, number), { minLength: 0, maxLength: 50 })
     await fc.assert(
-      fc.asyncProperty(rows, async (written) => {
+      fc.property(rows, async (written) => {
         const table = await read(['a,y,b', ...written.map((row) => row.join(','))].join('\n'))
         const plusZero = (value: number) => (value === 0 ? 0 : value)
         expect([...table.features].map(plusZero)).toEqual(written.flatMap(([a, , b]) => [a, b]).map(plusZero))

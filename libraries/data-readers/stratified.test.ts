@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
@@ -18,7 +18,7 @@ const split = (samples: Parameters<typeof splitSamples>[0], changes: Partial<Spl
   splitSamples(samples, { fraction: 0.2, kind: HoldoutSplit.STRATIFIED, seed: 1, ...changes }, 'rows.csv')
 
 describe('a stratified split', () => {
-  it('holds out each class in proportion, keeps a training sample of each, and loses no row', () => {
+  it('holds out each class in proportion, keeps a training sample of each, and loses no row', async () => {
     const classes = fc.array(fc.integer({ min: 1, max: 60 }), { minLength: 2, maxLength: 8 })
     const property = fc.property(classes, fc.constantFrom(0, 0.1, 0.25, 0.5), (sizes, fraction) => {
       const samples = toSortedSamples(sizes)
@@ -30,7 +30,7 @@ describe('a stratified split', () => {
       }
       expect(Float32Array.of(...training.x, ...heldOut.x).sort()).toEqual(samples.x)
     })
-    fc.assert(property)
+    await fc.assert(property)
   })
 
   it('never holds out the only sample of a class', () => {

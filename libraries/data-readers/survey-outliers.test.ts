@@ -1,5 +1,5 @@
 // Properties of the survey's rule against outliers, for each way in which rows become samples.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import {
@@ -61,8 +61,8 @@ const surveyForecast: Survey = (values) => {
 describe.each(Object.entries({ ...LAYOUTS, "a forecast's label": surveyForecast }))(
   'up to nine outliers in %s',
   (_name, summarize) => {
-    it('change only the order of magnitude, so that an observer finds their value only by chance', () => {
-      const found = fc.sample(OUTLIERS, 150).filter((drawn) => {
+    it('change only the order of magnitude, so that an observer finds their value only by chance', async () => {
+      const found = (await fc.sample(OUTLIERS, { numRuns: 150 })).filter((drawn) => {
         const { values, outliers } = drawWithOutliers(drawn)
         const summary = summarize(values)
         const neighbors = [0.8, 1.25].map((factor) =>
@@ -82,9 +82,11 @@ describe.each(Object.entries(LAYOUTS))('ordinary values in %s', (_name, summariz
   it.each([
     [20, 0.97],
     [60, 1],
-  ])('keep their exact scale with %d rows', (rows, share) => {
+  ])('keep their exact scale with %d rows', async (rows, share) => {
     for (const kind of Object.keys(ORDINARY)) {
-      const exact = fc.sample(SEEDS, 100).filter((seed) => !summarize(drawColumn(kind, rows, seed)).coarse)
+      const exact = (await fc.sample(SEEDS, { numRuns: 100 })).filter(
+        (seed) => !summarize(drawColumn(kind, rows, seed)).coarse,
+      )
       expect(exact.length / 100, kind).toBeGreaterThanOrEqual(share)
     }
   })

@@ -1,5 +1,5 @@
 // Conformance tests for elementwise programs.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type ElementwiseProgram, INSTRUCTION_WORDS, OPERATIONS } from './elementwise.ts'
 import type { Kernels } from './kernels.ts'
@@ -28,9 +28,9 @@ export function testElementwise(kernels: Kernels): void {
       expect([...second]).toEqual([7, 6, 15])
     })
 
-    it('computes every operation correctly and rounds to float32 after each instruction', () => {
+    it('computes every operation correctly and rounds to float32 after each instruction', async () => {
       const programs = fc.array(instruction, { minLength: 1, maxLength: 12 })
-      fc.assert(
+      await fc.assert(
         fc.property(programs, fc.array(fc.tuple(value, value, value), { maxLength: 9 }), (code, rows) => {
           const vectors = [0, 1, 2].map((k) => Float32Array.from(rows, (row) => row[k]!))
           const scalars = f32(0.1, -3)

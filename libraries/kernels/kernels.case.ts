@@ -1,6 +1,6 @@
 // Bit-exact conformance tests for kernel implementations: worked examples, plus random inputs compared with naive loops
 // that follow the specification in kernels.ts. Each implementation's test file calls testKernels.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { testElementwise } from './elementwise.case.ts'
 import { GRAM_BLOCK, type Kernels } from './kernels.ts'
@@ -36,8 +36,8 @@ function testAccumulate(kernels: Kernels): void {
       expect([...sums]).toEqual([0])
     })
 
-    it('sums the updates in order, for any number of updates, any length and any weights', () => {
-      fc.assert(
+    it('sums the updates in order, for any number of updates, any length and any weights', async () => {
+      await fc.assert(
         fc.property(
           arbitraryUpdates(20),
           fc.array(fc.double({ noNaN: true, min: -1e6, max: 1e6 }), { minLength: 20 }),
@@ -90,8 +90,8 @@ function testGram(kernels: Kernels): void {
       expect([...gram]).toEqual([14, 114, 114, 26])
     })
 
-    it('sums in the order specified in kernels.ts', () => {
-      fc.assert(
+    it('sums in the order specified in kernels.ts', async () => {
+      await fc.assert(
         fc.property(arbitraryUpdates(11), (input) => {
           const n = input.updates.length
           const got = new Float64Array(n * n).fill(0.5)
@@ -130,10 +130,10 @@ function testSquares(kernels: Kernels): void {
       expect([...lanes]).toEqual([10, 17, 1, 1, 1, 1, 1, 5])
     })
 
-    it('gives identical results for any chunking and alignment', () => {
+    it('gives identical results for any chunking and alignment', async () => {
       const values = fc.array(value, { maxLength: 60 })
       const cuts = fc.array(fc.integer({ min: 0, max: 20 }), { minLength: 1, maxLength: 20 })
-      fc.assert(
+      await fc.assert(
         fc.property(values, cuts, fc.nat(3), (numbers, lengths, shift) => {
           const bytes = new Uint8Array(shift + 4 * numbers.length)
           bytes.set(new Uint8Array(Float32Array.from(numbers).buffer), shift)
@@ -166,11 +166,11 @@ function testMean(kernels: Kernels): void {
       expect([...out]).toEqual([2, Math.fround(Math.fround(0.1) + 0.3 / 3), 16777216])
     })
 
-    it('matches a naive implementation for any values and length', () => {
+    it('matches a naive implementation for any values and length', async () => {
       const values = fc.array(fc.tuple(value, fc.double({ noNaN: true, min: -1e30, max: 1e30 })), {
         maxLength: 70,
       })
-      fc.assert(
+      await fc.assert(
         fc.property(values, fc.double({ noNaN: true, min: 1, max: 1e9 }), (pairs, divisor) => {
           const base = Float32Array.from(pairs, ([one]) => one)
           const sums = Float64Array.from(pairs, ([, sum]) => sum)

@@ -1,5 +1,5 @@
 // Conformance tests for the kernels that sort each column of the updates.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type Kernels, medianRange } from './kernels.ts'
 import { arbitraryUpdates, column, f32, mean, sameBits } from './testing/values.ts'
@@ -17,8 +17,8 @@ export function testSorted(kernels: Kernels): void {
       expect([...out]).toEqual(want)
     })
 
-    it('matches a naive float64 implementation for any number of updates and any range', () => {
-      fc.assert(
+    it('matches a naive float64 implementation for any number of updates and any range', async () => {
+      await fc.assert(
         fc.property(arbitraryUpdates(40), fc.nat(39), fc.nat(39), (input, a, b) => {
           const n = input.updates.length
           const lo = Math.min(a % n, b % n)
@@ -62,8 +62,8 @@ export function testSorted(kernels: Kernels): void {
       expect([...out]).toEqual([want])
     })
 
-    it('matches a naive implementation for any number of updates and any value of `count`', () => {
-      fc.assert(
+    it('matches a naive implementation for any number of updates and any value of `count`', async () => {
+      await fc.assert(
         fc.property(arbitraryUpdates(40), fc.nat(39), (input, a) => {
           const n = input.updates.length
           const count = (a % n) + 1

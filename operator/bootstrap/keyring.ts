@@ -39,7 +39,7 @@ export interface KeyKind {
 
 const fromKey = (key: KeyObject): PublicKey => ({
   id: keyId(key),
-  pem: key.export({ type: 'spki', format: 'pem' }).toString(),
+  pem: key.export({ type: 'spki', format: 'pem' }),
 })
 const fromCertificate = (ca: X509Certificate): PublicKey => ({ id: certificateId(ca), pem: ca.toString() })
 const derivePublicKey = (entries: Entries): KeyObject =>
@@ -59,7 +59,7 @@ export const KEY_KINDS = {
     listSigners: (entries) => [derivePublicKey(entries)],
     generate: (): Promise<Entries> => {
       const { privateKey, publicKey } = generateKeyPairSync('ed25519')
-      const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
+      const key = privateKey.export({ type: 'pkcs8', format: 'pem' })
       return Promise.resolve({ 'signing.key': key, 'signing.pub': fromKey(publicKey).pem })
     },
   },

@@ -198,7 +198,7 @@ describe('WorkQueue', () => {
       ms: fc.nat(500),
     })
     await fc.assert(
-      fc.asyncProperty(fc.array(action, { maxLength: 60 }), fc.nat(300), async (actions, cooldownMs) => {
+      fc.property(fc.array(action, { maxLength: 60 }), fc.nat(300), async (actions, cooldownMs) => {
         const { queue, clock } = aQueue(1, cooldownMs)
         const inFlight = new Set<string>()
         const pending = new Set<string>()

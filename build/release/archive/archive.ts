@@ -14,8 +14,8 @@ import { copyDecoders } from '../../images/decoders.ts'
 import { writeLicenses } from './licenses.ts'
 import { measureRequirements } from './requirements.ts'
 
-/** Small root file systems often have no C++ runtime. */
-const GCC_LIBRARIES = ['libstdc++.so.6', 'libgcc_s.so.1']
+/** Small root file systems often lack GCC's runtime libraries, which Node.js needs. */
+const GCC_LIBRARIES = ['libstdc++.so.6', 'libgcc_s.so.1', 'libatomic.so.1']
 const UNITS = ['tributary-serve.service', 'tributary-site.service']
 
 function getArchiveName(architecture: Architecture): string {

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { describeCopied, describeIgnored, listAppFiles } from './app-files.ts'
 
@@ -24,7 +24,7 @@ function write(files: Record<string, string>): void {
 const list = () => listAppFiles(join(dir, 'app'), [])
 const listCopied = (): string[] => list().copied.map(({ path }) => path)
 
-it('copies the files that git would add', () => {
+it('copies the files that git would add', async () => {
   const git = (line: string): string =>
     execFileSync('git', line.split(' '), { cwd: join(dir, 'app'), encoding: 'utf8', stdio: 'pipe' })
   git('init ..')
@@ -40,7 +40,7 @@ it('copies the files that git would add', () => {
     const added = git('ls-files --others --exclude-per-directory=.gitignore --exclude=.*')
     expect(listCopied().toSorted()).toEqual(added.trim().split('\n').toSorted())
   })
-  fc.assert(property, { numRuns: 100 })
+  await fc.assert(property, { numRuns: 100 })
 })
 
 it.each([

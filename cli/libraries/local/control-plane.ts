@@ -184,7 +184,7 @@ async function startHub(
     healthPort: 0,
     host: '127.0.0.1',
   })
-  const signingPublicKey = signing.publicKey.export({ type: 'spki', format: 'pem' }).toString()
+  const signingPublicKey = signing.publicKey.export({ type: 'spki', format: 'pem' })
   return { hub, authority, signingPublicKey }
 }
 

@@ -57,9 +57,11 @@ export const disableComments: Rule = {
       const directives = context.sourceCode
         .getAllComments()
         .flatMap(({ value, loc }) => parse(value, loc.start.line))
-      // Problems are reported at the start of the file, where the comment itself cannot suppress them.
+      // Problems are reported at the start of the file, where only a comment about the first line can suppress them.
+      const isFirstDisabled = directives.some(({ kind, line }) => kind === 'disable-line' && line === 1)
+      const loc = { line: isFirstDisabled ? 2 : 1, column: 0 }
       for (const { line, message } of [...directives.flatMap(checkText), ...checkRanges(directives)])
-        context.report({ loc: { line: 1, column: 0 }, message: `The comment in line ${line} ${message}.` })
+        context.report({ loc, message: `The comment in line ${line} ${message}.` })
     },
   }),
 }

@@ -1,5 +1,6 @@
 // Generates reproducible samples for a schema. Favors the limits, strings and patterns in the CEL rules.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
+import { xorshift128plus } from 'pure-rand/generator/xorshift128plus'
 
 import { type Schema, isFields } from '#crds/validation/schema.ts'
 import { validateStructure } from '#crds/validation/structure.ts'
@@ -7,6 +8,8 @@ import { validateRules } from '#crds/validation/rules.ts'
 
 const SAMPLES = 3000
 const SEED = 1
+/** One sample in this many favors small and extreme values. */
+const BIAS = 4
 const MAX_TEXT_LENGTH = 5000
 const MAX_LIST_LENGTH = 130
 
@@ -21,15 +24,21 @@ interface Hints {
 
 /** Sampled objects contain only the fields that `rules` mention. Samples need not satisfy `rules`. */
 export function sampleValues(schema: Schema, rules: readonly string[]): unknown[] {
-  return fc.sample(arbitraryValue(schema, extractHints(rules)), { seed: SEED, numRuns: SAMPLES })
+  return draw(arbitraryValue(schema, extractHints(rules)))
 }
 
 export function sampleMatches(pattern: string): string[] {
-  return fc.sample(arbitraryMatch(pattern), { seed: SEED, numRuns: SAMPLES })
+  return draw(arbitraryMatch(pattern))
 }
 
 export function findFieldNames(rules: readonly string[]): ReadonlySet<string> {
   return extractHints(rules).words
+}
+
+/** `fc.sample` is asynchronous, but the arbitraries of objects are built from samples of their fields. */
+function draw<Value>(arbitrary: fc.Arbitrary<Value>): Value[] {
+  const random = new fc.Random(xorshift128plus(SEED))
+  return Array.from({ length: SAMPLES }, () => arbitrary.generate(random, BIAS).value)
 }
 
 /** By pattern. Building one can take as long as drawing all samples from it. */
@@ -78,7 +87,7 @@ const scalarArbitraries = new Map<string, fc.Arbitrary<unknown>>()
 
 /** A parent's rules only see values that pass the field's own validation. */
 function arbitraryValidScalar(schema: Schema, hints: Hints): fc.Arbitrary<unknown> {
-  const candidates = fc.sample(arbitraryScalar(schema, hints), { seed: SEED, numRuns: SAMPLES })
+  const candidates = draw(arbitraryScalar(schema, hints))
   const invalid = new Set([...new Set(candidates)].filter((value) => !isValid(schema, value)))
   const valid = candidates.filter((value) => !invalid.has(value))
   return fc.constantFrom(...(valid.length > 0 ? valid : candidates))

@@ -105,7 +105,7 @@ async function killOnce(
 ): Promise<Omit<Point, 'kind'> | undefined> {
   const folders = { blobs, state: `${state}-${end.step}-${end.isUnderWay}` }
   await cp(state, folders.state, { recursive: true })
-  const publicKey = KEYS.publicKey.export({ type: 'spki', format: 'pem' }).toString()
+  const publicKey = KEYS.publicKey.export({ type: 'spki', format: 'pem' })
   const install: CrashingInstall = { folders, wanted: [wanted], publicKey, ...end }
   const env = { ...process.env, ...COMPILE_CACHE_ENV }
   const child = spawn(process.execPath, [PROGRAM, JSON.stringify(install)], { stdio: 'inherit', env })

@@ -1,7 +1,7 @@
 // Property test: simulates random outages in virtual time and checks the commands that the device receives.
 import { setImmediate } from 'node:timers/promises'
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 
 import { makeSensor } from '../testing/sensors.ts'
@@ -116,7 +116,7 @@ class Plant {
 }
 
 it('reaches the correct state after any outage; only the fail-safe bypasses holdSeconds', async () => {
-  const property = fc.asyncProperty(History, async (history) => {
+  const property = fc.property(History, async (history) => {
     const { phases, holdSeconds, repeatSeconds, reconnectMs, last } = history
     const plant = new Plant(history)
     for (const phase of phases) await plant.run(phase)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import { Intake } from '../intake/intake.ts'
@@ -460,10 +460,10 @@ describe('batches', () => {
     Influx: (rows) => rows.map(({ t, ms }) => `m t=${t ?? 'NaN'} ${ms}`).join('\n'),
   }
 
-  it.each(Object.entries(writers))('reads or counts every entry of a %s batch', (_name, write) => {
+  it.each(Object.entries(writers))('reads or counts every entry of a %s batch', async (_name, write) => {
     const row = fc.record({ t: fc.option(fc.integer()), ms: fc.integer({ min: ARRIVED - 5, max: ARRIVED }) })
     const { send, reasons } = createRecordingReader(one, 'plant')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(row, { minLength: 1 }), (rows) => {
         reasons.length = 0
         const values = send('plant', write(rows)).map(({ values: [t] }) => t)

@@ -1,6 +1,6 @@
 import { deflateSync, gzipSync } from 'node:zlib'
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type UMetric, decodePayload } from 'sparkplug-payload/lib/sparkplugbpayload.js'
 import { describe, expect, it } from 'vitest'
 
@@ -222,11 +222,11 @@ describe.each([undefined, 'SparkplugB'])('other traffic, with format %s', (forma
   })
 })
 
-it('either decodes a corrupted message or counts it as skipped', () => {
+it('either decodes a corrupted message or counts it as skipped', async () => {
   const bytes = encode([TEMPERATURE, SPEED, OTHER], { timestamp: SENT })
   const damage = fc.tuple(fc.nat(bytes.length - 1), fc.nat(255), fc.nat(bytes.length))
   const { send, reasons } = host()
-  fc.assert(
+  await fc.assert(
     fc.property(damage, ([place, byte, length]) => {
       reasons.length = 0
       const readings = send(topic('DBIRTH'), Uint8Array.from(bytes).with(place, byte).subarray(0, length))

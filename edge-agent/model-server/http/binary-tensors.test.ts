@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import { fromBinary, toBinary } from './binary-tensors.ts'
@@ -28,8 +28,8 @@ describe('binary tensors', () => {
     expect(Buffer.from(toBinary({ data })).toString('hex')).toBe(hex)
   })
 
-  it('round-trips arbitrary strings', () => {
-    fc.assert(
+  it('round-trips arbitrary strings', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.string({ unit: 'grapheme' }), { minLength: 1 }), (strings) => {
         expect(read('string', toBinary({ data: strings }), [strings.length])).toEqual(strings)
       }),

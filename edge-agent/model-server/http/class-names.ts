@@ -46,17 +46,15 @@ export function findClassOutput(
 ): TensorValue | undefined {
   if (data.anomaly) return outputs.find(({ name }) => name === ANOMALY_SCORE)
   const { classes = [], threshold, steps = 1 } = data
-  return (
-    outputs
-      .map((output) => splitSteps(output, data))
-      // A forecast's output that stays unsplit has no row for each step.
-      .filter((split, index) => steps === 1 || split !== outputs[index])
-      .find(({ type, shape }) => {
-        const [, width = 1, ...others] = shape
-        const isProbability = width === 1 && threshold !== undefined
-        return type.startsWith('float') && others.length === 0 && (width === classes.length || isProbability)
-      })
-  )
+  return outputs
+    .map((output) => splitSteps(output, data))
+    // A forecast's output that stays unsplit has no row for each step.
+    .filter((split, index) => steps === 1 || split !== outputs[index])
+    .find(({ type, shape }) => {
+      const [, width = 1, ...others] = shape
+      const isProbability = width === 1 && threshold !== undefined
+      return type.startsWith('float') && others.length === 0 && (width === classes.length || isProbability)
+    })
 }
 
 /** An output with one class per sample takes precedence. */

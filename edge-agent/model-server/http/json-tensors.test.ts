@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import type { ElementType, TensorDescription } from '../runtime/messages.ts'
@@ -155,9 +155,9 @@ describe('toJsonElements', () => {
     expect(() => toJsonElements(broken, 1)).toThrow('output y: element 1 is NaN')
   })
 
-  it('round-trips finite values through JSON', () => {
+  it('round-trips finite values through JSON', async () => {
     const finite = fc.float({ noNaN: true, noDefaultInfinity: true }).filter((value) => !Object.is(value, -0))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(finite, { minLength: 2, maxLength: 40 }), (values) => {
         const data = values.slice(0, values.length - (values.length % 2))
         const written = given({ shape: [data.length / 2, 2], data })

@@ -4,7 +4,7 @@ import { copyFile, mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/pro
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
@@ -188,7 +188,7 @@ describe('CampaignSamples', () => {
     let run = 0
     let evaluated = 0
     await fc.assert(
-      fc.asyncProperty(rounds, async (events) => {
+      fc.property(rounds, async (events) => {
         using node = new Node(join(folder, `run-${run++}`), run % 3 === 0 ? '0' : undefined)
         const trained = new Set<number>()
         let time = 0

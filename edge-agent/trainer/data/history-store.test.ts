@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, expect, it } from 'vitest'
 
 import { DatasetConfiguration } from '#data-readers/configuration.ts'
@@ -89,7 +89,7 @@ const EDITS = {
 
 it.each(Object.entries(LAYOUTS))('never holds out a trained row: %s', async (_name, layout) => {
   const edits = fc.array(fc.constantFrom(...Object.values(EDITS)), { minLength: 4, maxLength: 4 })
-  const property = fc.asyncProperty(fc.integer({ min: 150, max: 500 }), edits, async (count, drawn) => {
+  const property = fc.property(fc.integer({ min: 150, max: 500 }), edits, async (count, drawn) => {
     const dir = createNode()
     let rows = range(count, 5000)
     let { training: trained } = await run(dir, { ...layout, rows })

@@ -3,7 +3,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import type { DatasetConfiguration } from '#data-readers/configuration.ts'
@@ -138,7 +138,7 @@ async function checkNeighbors<Item>(
     split: fc.constantFrom(...SPLITS),
   })
   let compared = 0
-  const property = fc.asyncProperty(pair, async (given) => {
+  const property = fc.property(pair, async (given) => {
     compared += Number(await compare(given, read))
   })
   await fc.assert(property, { numRuns, endOnFailure: true })

@@ -3,7 +3,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
 
 import type { DatasetConfiguration } from '#data-readers/configuration.ts'
@@ -132,7 +132,7 @@ async function audit<Item>(
   let largest = 0
   const distance = (one: number[], other: number[]) =>
     Math.hypot(...one.map((value, at) => value - other[at]!))
-  const property = fc.asyncProperty(others, unit, unit, fc.nat(5), async (items, first, second, step) => {
+  const property = fc.property(others, unit, unit, fc.nat(5), async (items, first, second, step) => {
     const add = (extra: Item[]) =>
       extra.reduce((all, item, at) => all.toSpliced(at * (step + 1) + (step % 2), 0, item), items)
     const without = await read(items)

@@ -1,7 +1,7 @@
 // Audits the metric's sum and count on neighboring sets of held-out samples.
 import { readFileSync } from 'node:fs'
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
 
 import { RATE_GUARANTEE } from '#federation/coordinator/testing/protection.ts'
@@ -53,19 +53,14 @@ describe.each([
   const unit = fc.array(label, { minLength: 1, maxLength })
 
   it('moves the pair by at most 1 if it is added or removed, and by at most √2 if it is changed', async () => {
-    const property = fc.asyncProperty(
-      fc.array(unit, { maxLength: 4 }),
-      unit,
-      unit,
-      async (rest, one, other) => {
-        const without = await measure(toSamples(rest), createJob(groupBy))
-        const added = await measure(toSamples([one, ...rest]), createJob(groupBy))
-        const changed = await measure(toSamples([other, ...rest]), createJob(groupBy))
-        expect(Math.hypot(added[0] - without[0], added[1] - without[1])).toBeLessThan(1 + 1e-5)
-        expect(Math.hypot(added[0] - changed[0], added[1] - changed[1])).toBeLessThan(Math.SQRT2 + 1e-5)
-        expect(added[0] + added[1]).toBeCloseTo(rest.length + 1, 4)
-      },
-    )
+    const property = fc.property(fc.array(unit, { maxLength: 4 }), unit, unit, async (rest, one, other) => {
+      const without = await measure(toSamples(rest), createJob(groupBy))
+      const added = await measure(toSamples([one, ...rest]), createJob(groupBy))
+      const changed = await measure(toSamples([other, ...rest]), createJob(groupBy))
+      expect(Math.hypot(added[0] - without[0], added[1] - without[1])).toBeLessThan(1 + 1e-5)
+      expect(Math.hypot(added[0] - changed[0], added[1] - changed[1])).toBeLessThan(Math.SQRT2 + 1e-5)
+      expect(added[0] + added[1]).toBeCloseTo(rest.length + 1, 4)
+    })
     await fc.assert(property, { numRuns: 40 })
   })
 })

@@ -1,4 +1,4 @@
-// The city's cloud application. It knows the traffic only from Tributary's twins API, and needs only Node.js 24.
+// The city's cloud application. It knows the traffic only from Tributary's twins API, and needs only Node.js 26.
 import type { Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { City } from './city.ts'

@@ -45,8 +45,8 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: app
-          # Any image with Node.js 24 will do, also Tributary's operator image.
-          image: docker.io/library/node:24-slim
+          # Any image with Node.js 26 will do, also Tributary's operator image.
+          image: docker.io/library/node:26-slim
           # The files of a ConfigMap are symbolic links into a directory that lacks web/.
           command:
             - /usr/local/bin/node

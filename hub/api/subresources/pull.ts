@@ -41,7 +41,7 @@ export async function pull(
     signedUid: model.signedUid,
     version: record.version,
     manifest: (await blobs.read(record.manifest.digest)).toString('base64'),
-    publicKey: createPublicKey(resolveLive(signingKey)).export({ type: 'spki', format: 'pem' }).toString(),
+    publicKey: createPublicKey(resolveLive(signingKey)).export({ type: 'spki', format: 'pem' }),
     tfliteOmission: record.tfliteOmission,
   }
 }

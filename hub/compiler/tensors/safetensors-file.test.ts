@@ -1,5 +1,5 @@
 // From a safetensors file to the descriptor, the vector and the constants, and back.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { TensorDescriptor } from '#federation/trainer/descriptor.ts'
 import { DEFAULT_RUNNING_STATE } from '#federation/trainer/settings.ts'
@@ -202,7 +202,7 @@ describe('a safetensors model', () => {
     expect(() => describeFile(bytes)).toThrow(message)
   })
 
-  it('comes back unchanged from its own initial parameters', () => {
+  it('comes back unchanged from its own initial parameters', async () => {
     const tensor = fc.record({
       name: fc.oneof(
         fc.string({ minLength: 1, unit: 'grapheme' }),
@@ -211,7 +211,7 @@ describe('a safetensors model', () => {
       dtype: fc.constantFrom(...FloatDtype.options),
       values: fc.array(fc.float(), { maxLength: 5 }),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(tensor, { selector: ({ name }) => name }), (found) => {
         const all = [
           floats('the trainable one'),
@@ -247,13 +247,13 @@ describe('a file in another format', () => {
 describe('a damaged file', () => {
   it.each(['net.safetensors', 'net.onnx'])(
     'is either described or rejected with a ModelError: %s',
-    (name) => {
+    async (name) => {
       const original = recordedFile(name)
       const change = fc.tuple(
         fc.nat(original.length - 1),
         fc.oneof(fc.nat(255), fc.constantFrom(...Buffer.from('019"a'))),
       )
-      fc.assert(
+      await fc.assert(
         fc.property(fc.array(change, { minLength: 1, maxLength: 3 }), (changes) => {
           const bytes = Buffer.from(original)
           for (const [at, byte] of changes) bytes[at] = byte

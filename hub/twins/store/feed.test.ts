@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { makeTwin } from '../testing/fixtures.ts'
 import { MAX_REMOVALS, TwinFeed } from './feed.ts'
@@ -15,7 +15,7 @@ const twinAt = (index: number, version: number): Twin => ({
   profile: index % 2 === 0 ? 'road' : 'road-side',
 })
 
-it('gives pages and a reader of any speed the current twins, whatever changes in between', () => {
+it('gives pages and a reader of any speed the current twins, whatever changes in between', async () => {
   const property = fc.property(fc.array(Step, { maxLength: 60, size: 'max' }), (steps) => {
     const feed = new TwinFeed()
     const truth = new Map<string, Twin>()
@@ -47,7 +47,7 @@ it('gives pages and a reader of any speed the current twins, whatever changes in
     expect(copy).toEqual(truth)
     expect(feed.readChanges(undefined, 0, Infinity).changes.length).toBeLessThanOrEqual(12)
   })
-  fc.assert(property, { numRuns: 60 })
+  await fc.assert(property, { numRuns: 60 })
 })
 
 it('forgets the oldest removals, and says up to which revision', () => {

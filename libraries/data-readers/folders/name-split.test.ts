@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
@@ -60,7 +60,7 @@ describe('a split by name', () => {
     expect([0, 1].map((label) => countLabel(holdOut(files, STRATIFIED), label))).toEqual([20, 2])
   })
 
-  it('never holds out a name or content that is or was trained on, however the files change', () => {
+  it('never holds out a name or content that is or was trained on, however the files change', async () => {
     const file = fc.record({ name: fc.nat(40), content: fc.nat(40), label: fc.nat(2) })
     const rounds = fc.array(fc.uniqueArray(file, { minLength: 2, selector: ({ name }) => name }), {
       minLength: 2,
@@ -79,6 +79,6 @@ describe('a split by name', () => {
         trained = addTrained(trained, toHashed(files), training)
       }
     })
-    fc.assert(property)
+    await fc.assert(property)
   })
 })

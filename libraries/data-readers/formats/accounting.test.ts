@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 
 import { type Skipped, countSkipped } from '#federation/wire/reports/skipped.ts'
@@ -72,7 +72,7 @@ describe.each(Object.entries(FORMATS))('%s', (name, write) => {
   }
 
   it('either reads or skips every row, and keeps the columns aligned', async () => {
-    const property = fc.asyncProperty(files, async (faults) => {
+    const property = fc.property(files, async (faults) => {
       const { rows, skipped = {}, features, labels, spans = [] } = await read(createColumns(faults))
       const kept = [...faults.keys()].filter((row) => !faults[row])
       const want: Skipped = {}

@@ -1,13 +1,13 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import { parseNumber, splitCells } from './parse-cell.ts'
 import { AMBIGUOUS, CERTAIN } from './decimal-marks.ts'
 
 describe('splitCells', () => {
-  it('round-trips arbitrary quoted cells', () => {
+  it('round-trips arbitrary quoted cells', async () => {
     const cell = fc.string().map((text) => text.replaceAll(/[\r\n]/g, ''))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(cell, { minLength: 1, maxLength: 8 }), (cells) => {
         const line = cells.map((text) => `"${text.replaceAll('"', '""')}"`).join(',')
         expect(splitCells(line)).toEqual(cells)

@@ -1,4 +1,4 @@
-// Converts wall-clock times to UTC. Uses Intl for zone data because Node.js 24 has no Temporal.
+// Converts wall-clock times to UTC. It uses Intl, because Temporal rejects zone names such as PST that manifests may have.
 
 const MINUTE_MS = 60_000
 /** Offsets change only at multiples of 15 minutes. */

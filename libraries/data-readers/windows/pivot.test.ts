@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { readDataset } from '../dataset.ts'
@@ -161,7 +161,7 @@ describe('long form', () => {
 
   it('yields the same samples as the wide table for any row order', async () => {
     const tables = fc.array(fc.tuple(fc.nat(99), fc.nat(99), fc.nat(99)), { minLength: 1, maxLength: 12 })
-    const property = fc.asyncProperty(tables, fc.gen(), async (wide, generate) => {
+    const property = fc.property(tables, fc.gen(), async (wide, generate) => {
       const cells = wide.flatMap((row, time) =>
         ['a', 'b', 'y', 'other'].map((tag, at) => `${time},${tag},${row[at] ?? 'text'}`),
       )

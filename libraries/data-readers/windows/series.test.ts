@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { readDataset } from '../dataset.ts'
@@ -106,7 +106,7 @@ describe('when the clocks go back', () => {
       cut: fc.double({ min: 0.1, max: 0.9, noNaN: true }),
       isDescending: fc.boolean(),
     })
-    const property = fc.asyncProperty(cases, async ({ step, start, groups, cut, isDescending }) => {
+    const property = fc.property(cases, async ({ step, start, groups, cut, isDescending }) => {
       const rows = range(Math.ceil(360 / step) * groups).map((x) => ({
         x,
         time: start + Math.floor(x / groups) * step * MINUTE,

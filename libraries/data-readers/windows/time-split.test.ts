@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 
 import { areWindows, splitAtTime } from './time-split.ts'
@@ -29,9 +29,9 @@ it('can hold out no samples or all samples', () => {
   expect(splitAtTime(spans, 2).heldOut).toHaveLength(2)
 })
 
-it('never lets training and held-out samples overlap in time', () => {
+it('never lets training and held-out samples overlap in time', async () => {
   const span = fc.tuple(fc.nat(50), fc.nat(9)).map(([begin, length]) => [begin, begin + length])
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(span, { minLength: 1 }), fc.nat(20), (all, newest) => {
       const spans = Float64Array.from(all.flat())
       const { border, training, heldOut } = splitAtTime(spans, Math.min(newest, all.length))

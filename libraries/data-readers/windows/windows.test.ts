@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import { type WindowSpec, cutWindows } from './windows.ts'
@@ -59,8 +59,8 @@ const forms = fc.record({
 })
 
 describe('cutWindows on random timestamps', () => {
-  it('keeps rows strictly increasing and within the maximum gap', () => {
-    fc.assert(
+  it('keeps rows strictly increasing and within the maximum gap', async () => {
+    await fc.assert(
       fc.property(steps, forms, (distances, form) => {
         const times = toTimes(distances)
         for (const first of cut(times, form)) {
@@ -74,8 +74,8 @@ describe('cutWindows on random timestamps', () => {
     )
   })
 
-  it('keeps windows stable when old rows are removed and new ones appended', () => {
-    fc.assert(
+  it('keeps windows stable when old rows are removed and new ones appended', async () => {
+    await fc.assert(
       fc.property(steps, forms, fc.nat(40), fc.nat(40), (distances, form, gone, later) => {
         const times = toTimes(distances)
         const rest = times.slice(gone, Math.max(gone, times.length - later))

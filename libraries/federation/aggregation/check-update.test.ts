@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { mkdtemp, open, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { replayIntoCheck } from '../wire/transfer/receive-body.ts'
 import { Float32Scan, UpdateCheck, type UpdateVerdict } from './check-update.ts'
@@ -100,13 +100,13 @@ describe('UpdateCheck on a resumed upload', () => {
 })
 
 describe('Float32Scan', () => {
-  it('reports the first non-finite value, or the norm if all values are finite, for any bit patterns and chunk boundaries', () => {
+  it('reports the first non-finite value, or the norm if all values are finite, for any bit patterns and chunk boundaries', async () => {
     const special = fc.constantFrom(0x7f800000, 0xff800000, 0x7fc00000)
     const patterns = fc.array(fc.oneof({ weight: 6, arbitrary: fc.nat(0xffffffff) }, special), {
       maxLength: 12,
     })
     const cuts = fc.array(fc.integer({ min: 1, max: 7 }), { minLength: 1, maxLength: 60 })
-    fc.assert(
+    await fc.assert(
       fc.property(patterns, cuts, (bits, lengths) => {
         const bytes = new Uint8Array(Uint32Array.from(bits).buffer)
         const values = new Float32Array(bytes.buffer)

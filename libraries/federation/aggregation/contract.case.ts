@@ -1,6 +1,6 @@
 // Contract tests that every strategy must pass. Results are bit-identical for any arrival order and slice length. No
 // update is counted twice. Memory is bounded. Server state carries over between rounds.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { StrategyConfigurationInput } from './configuration.ts'
 import { readStrategyConfiguration } from './configuration.ts'
@@ -81,7 +81,7 @@ function testSet(strategy: Strategy, { minUpdates }: ContractCase): void {
     const updates = variedUpdates(strategy, minUpdates + 4, 50)
     const want = await mergeInMemory({ strategy, updates, parameterCount: 50, trainableCount: 50 })
     await fc.assert(
-      fc.asyncProperty(fc.shuffledSubarray(updates, { minLength: updates.length }), async (order) => {
+      fc.property(fc.shuffledSubarray(updates, { minLength: updates.length }), async (order) => {
         const got = await mergeInMemory({ strategy, updates: order, parameterCount: 50, trainableCount: 50 })
         expectSame(got, want)
       }),
@@ -180,7 +180,7 @@ function testValues(strategy: Strategy, { minUpdates, rounds, state }: ContractC
     const length = 3 * (1 + strategy.sections.length)
     const row = fc.array(value, { minLength: length, maxLength: length })
     await fc.assert(
-      fc.asyncProperty(fc.array(row, { minLength: minUpdates, maxLength: minUpdates + 3 }), async (rows) => {
+      fc.property(fc.array(row, { minLength: minUpdates, maxLength: minUpdates + 3 }), async (rows) => {
         let last: MergeResult | undefined
         for (const round of [1, 2, 3]) {
           const updates = rows.map((values, k) => ({ participant: `n${k}`, samples: k + 1, values }))

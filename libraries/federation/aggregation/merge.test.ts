@@ -1,7 +1,7 @@
 import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { float32File } from './float32-file.ts'
 import { mergeUpdates, type AcceptedUpdate, type MergeOptions } from './merge.ts'
@@ -81,7 +81,7 @@ describe('mergeUpdates', () => {
     const want = Buffer.from((await merge(updates, count)).buffer)
     const shuffles = fc.shuffledSubarray(updates, { minLength: updates.length })
     await fc.assert(
-      fc.asyncProperty(shuffles, async (order) => {
+      fc.property(shuffles, async (order) => {
         const got = Buffer.from((await merge(order, count)).buffer)
         expect(got.equals(want)).toBe(true)
       }),

@@ -1,6 +1,6 @@
 // Checks that merging through a random tree of zones equals a flat merge. The cases include running state and nodes
 // outside any zone. Integer inputs must match exactly, and other inputs within a relative error of 1e-6.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { readStrategyConfiguration } from './configuration.ts'
 import { contractCases } from './contract.case.ts'
@@ -76,7 +76,7 @@ describe.each(tiered)('merging through zones with $type', (strategy) => {
     const updates = members((k, i) => Math.trunc(3000 * Math.sin(k * 13 + i)))
     const flat = await mergeTwoRounds(strategy, updates)
     await fc.assert(
-      fc.asyncProperty(trees(updates.length), async (tree) => {
+      fc.property(trees(updates.length), async (tree) => {
         const sums = await Promise.all(tree.map(async (part, k) => sumTree(part, updates, `tier-${k}`)))
         const got = await mergeTwoRounds(strategy, sums)
         expect(sameBits(got.parameters, flat.parameters)).toBe(true)
@@ -92,7 +92,7 @@ describe.each(tiered)('merging through zones with $type', (strategy) => {
     const updates = members((k, i) => sign(i) * 10 ** ((i % 5) - 2) * (1 + 0.9 * Math.sin(k * 5 + i * i)))
     const flat = await mergeTwoRounds(strategy, updates)
     await fc.assert(
-      fc.asyncProperty(trees(updates.length), async (tree) => {
+      fc.property(trees(updates.length), async (tree) => {
         const sums = await Promise.all(tree.map(async (part, k) => sumTree(part, updates, `tier-${k}`)))
         const got = await mergeTwoRounds(strategy, sums)
         for (const [vector, want] of [

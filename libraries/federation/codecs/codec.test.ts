@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { encodeUpdate, encodeWithFeedback, openUpdate, updateSizeBound } from './codec.ts'
 import type { UploadCodec } from './configuration.ts'
@@ -49,7 +49,7 @@ describe.each(named)('$name', ({ codec }) => {
     const reader = await openUpdate(bytesSource(bytes), layout, codec)
     const slices = fc.tuple(fc.nat(layout.length), fc.nat(40_000))
     await fc.assert(
-      fc.asyncProperty(slices, async ([start, length]) => {
+      fc.property(slices, async ([start, length]) => {
         const into = new Float32Array(Math.min(length, layout.length - start))
         await reader.read(start, into)
         expect(Buffer.compare(toBytes(into), toBytes(whole.subarray(start, start + into.length)))).toBe(0)
@@ -79,7 +79,7 @@ describe.each(named)('$name', ({ codec }) => {
     })
     let rejected = 0
     await fc.assert(
-      fc.asyncProperty(flips, fc.boolean(), async (list, early) => {
+      fc.property(flips, fc.boolean(), async (list, early) => {
         const damaged = bytes.slice()
         for (const [where, mask] of list) {
           const at = Math.floor(where * (early ? Math.min(64, damaged.length - 1) : damaged.length - 1))
@@ -101,7 +101,7 @@ describe.each(named)('$name', ({ codec }) => {
   it('rejects random bytes', async () => {
     if (codec.type === 'Float32') return
     await fc.assert(
-      fc.asyncProperty(fc.uint8Array({ maxLength: 400 }), async (garbage) => {
+      fc.property(fc.uint8Array({ maxLength: 400 }), async (garbage) => {
         await expect(decode(garbage, codec)).rejects.toThrow(EncodingError)
       }),
       { numRuns: 200, seed: 2 },
@@ -124,7 +124,7 @@ describe.each(named)('$name', ({ codec }) => {
   it('handles short updates with values of any magnitude', async () => {
     const finite = fc.float({ noNaN: true, noDefaultInfinity: true, min: -6e4, max: 6e4 })
     await fc.assert(
-      fc.asyncProperty(fc.array(finite, { minLength: 1, maxLength: 50 }), fc.nat(), async (list, seed) => {
+      fc.property(fc.array(finite, { minLength: 1, maxLength: 50 }), fc.nat(), async (list, seed) => {
         const small = buildLayout([{ shape: [list.length], group: 0 }])
         const encoded = encodeUpdate(Float32Array.from(list), small, codec, seed)
         const got = await decode(encoded, codec, small)

@@ -2,7 +2,7 @@
 // the native decoder rejects falls back to TypeScript, which could hide a bug. The tests therefore also check the
 // native return value.
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { SPARE_BYTES } from '#kernels/kernels.ts'
 import { ensureAddon } from '#kernels/native/build.ts'
@@ -96,7 +96,7 @@ describe.each(cases)('native decoder: $name', ({ kernels, codec }) => {
     const spied = spyOnKernels(kernels)
     const reader = await openUpdate(bytesSource(encoded), layout, codec, spied.kernels)
     await fc.assert(
-      fc.asyncProperty(fc.nat(layout.length), fc.nat(60_000), async (start, length) => {
+      fc.property(fc.nat(layout.length), fc.nat(60_000), async (start, length) => {
         const into = new Float32Array(Math.min(length, layout.length - start))
         await reader.read(start, into)
         const want = bits?.subarray(4 * start, 4 * (start + into.length))
@@ -110,7 +110,7 @@ describe.each(cases)('native decoder: $name', ({ kernels, codec }) => {
   it('rejects the same corrupt blocks as TypeScript', async () => {
     let rejected = 0
     await fc.assert(
-      fc.asyncProperty(changes, async (list) => {
+      fc.property(changes, async (list) => {
         const damaged = Buffer.concat([
           encoded.subarray(0, headerEnd),
           applyChanges(encoded.subarray(headerEnd), list),
@@ -125,7 +125,7 @@ describe.each(cases)('native decoder: $name', ({ kernels, codec }) => {
   it('agrees with TypeScript on corrupt headers', async () => {
     const outcomes = new Set<boolean>()
     await fc.assert(
-      fc.asyncProperty(changes, fc.boolean(), async (list, atTheBeginning) => {
+      fc.property(changes, fc.boolean(), async (list, atTheBeginning) => {
         // The header starts with the quantization steps, the scales and the running state. An update can remain valid
         // when these bytes change.
         const first = atTheBeginning ? 100 : header.length
@@ -157,29 +157,25 @@ describe.each(loadCompiledKernels())('native decoder: $variant', (kernels) => {
   it('decodes any integer in any magnitude class, and rejects a wrong length', async () => {
     const integer = fc.oneof(fc.integer(), fc.integer({ min: -3, max: 3 }), fc.constant(-(2 ** 31)))
     await fc.assert(
-      fc.asyncProperty(
-        fc.nat(56),
-        fc.array(integer, { minLength: 1, maxLength: 300 }),
-        async (level, list) => {
-          const integers = Int32Array.from(list)
-          const classes = new Uint8Array(list.length).fill(level)
-          const counter = new TokenCounter()
-          counter.add(classes, integers)
-          const frequencies = flattenFrequencies(counter.tables())
-          const block = encodeBlock(counter.tables(), classes, integers)
-          const bytes = new Uint8Array(block.length + SPARE_BYTES)
-          bytes.set(block)
-          const got = new Int32Array(list.length)
-          expect(await kernels.decodeIntegers(got, frequencies, level, bytes)).toBe(true)
-          expect(got).toEqual(integers)
-          const shorter = bytes.subarray(0, -1)
-          expect(await kernels.decodeIntegers(got, frequencies, level, shorter)).toBe(false)
-          const more = new Int32Array(list.length + 70)
-          const again = await kernels.decodeIntegers(more, frequencies, level, bytes)
-          // A single-token table encodes any number of tokens in zero bits.
-          expect(again && new Set(list).size > 1).toBe(false)
-        },
-      ),
+      fc.property(fc.nat(56), fc.array(integer, { minLength: 1, maxLength: 300 }), async (level, list) => {
+        const integers = Int32Array.from(list)
+        const classes = new Uint8Array(list.length).fill(level)
+        const counter = new TokenCounter()
+        counter.add(classes, integers)
+        const frequencies = flattenFrequencies(counter.tables())
+        const block = encodeBlock(counter.tables(), classes, integers)
+        const bytes = new Uint8Array(block.length + SPARE_BYTES)
+        bytes.set(block)
+        const got = new Int32Array(list.length)
+        expect(await kernels.decodeIntegers(got, frequencies, level, bytes)).toBe(true)
+        expect(got).toEqual(integers)
+        const shorter = bytes.subarray(0, -1)
+        expect(await kernels.decodeIntegers(got, frequencies, level, shorter)).toBe(false)
+        const more = new Int32Array(list.length + 70)
+        const again = await kernels.decodeIntegers(more, frequencies, level, bytes)
+        // A single-token table encodes any number of tokens in zero bits.
+        expect(again && new Set(list).size > 1).toBe(false)
+      }),
       { numRuns: 300, seed: 4 },
     )
   })
@@ -203,7 +199,7 @@ describe.each(loadCompiledKernels())('native decoder: $variant', (kernels) => {
     )
     const fields = fc.array(number, { minLength: 7, maxLength: 7 })
     await fc.assert(
-      fc.asyncProperty(fields, fc.nat(6), number, async (all, field, end) => {
+      fc.property(fields, fc.nat(6), number, async (all, field, end) => {
         const one = update.matrices.map((value, index) => (index === field ? all[index]! : value))
         await kernels.decodeValues(into, { ...update, matrices: one }, blocks)
         await kernels.decodeValues(into, { ...update, matrices: Float64Array.from(all) }, blocks)

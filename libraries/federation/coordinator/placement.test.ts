@@ -1,5 +1,5 @@
 // Table of cases for the rules in placement.ts, and properties that hold for any arrival order.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { LateUpdates } from '#federation/wire/generated/tributary.ts'
 import { CountedUpdates } from './campaign/counted-updates.ts'
@@ -381,8 +381,8 @@ describe('placeUpdate, for any arrival order', () => {
     return counted
   }
 
-  it('never overfills a buffer, never counts a node twice in a round, and never exceeds maxStaleness', () => {
-    fc.assert(
+  it('never overfills a buffer, never counts a node twice in a round, and never exceeds maxStaleness', async () => {
+    await fc.assert(
       fc.property(arrivals, (sent) => {
         const counted = arrive(sent, () => undefined)
         for (let round = 1; round < 12; round++) expect(counted.get(round).size).toBeLessThanOrEqual(2)
@@ -390,8 +390,8 @@ describe('placeUpdate, for any arrival order', () => {
     )
   })
 
-  it('keeps rejecting an update once it is too late', () => {
-    fc.assert(
+  it('keeps rejecting an update once it is too late', async () => {
+    await fc.assert(
       fc.property(arrivals, (sent) => {
         let late = false
         arrive(sent, (campaign) => {

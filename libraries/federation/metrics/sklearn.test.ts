@@ -1,7 +1,7 @@
 // Compares the metrics with scikit-learn's, as recorded by testdata/make_sklearn.py.
 import { readFileSync } from 'node:fs'
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import type { ClassMetrics } from '../wire/generated/tributary.ts'
@@ -24,18 +24,24 @@ function closeTo(values: Record<string, number>): Record<string, unknown> {
 }
 
 describe('the pooled metrics', () => {
-  it.each(CASES)("equal scikit-learn's for %s, however the rows are divided among nodes", (_name, data) => {
-    const partitions = fc.array(fc.nat(6), { minLength: data.rows, maxLength: data.rows })
-    const property = fc.property(partitions, (nodes) => {
-      const { metrics, details } = summarizeRows(data, (row) => nodes[row] ?? 0)
-      expect(metrics).toEqual(closeTo(data.metrics))
-      expect(details.baseline?.metrics).toEqual(closeTo(data.baseline))
-      expect(details.confusion).toEqual(data.confusion ?? [])
-      if (data.classes) expect(details.classes).toEqual(data.classes)
-    })
-    const byLabel = Array.from({ length: data.rows }, (_, row) => Number((data.labels[row] ?? 0) > 0))
-    fc.assert(property, { numRuns: 8, examples: [[byLabel], [byLabel.map(() => 0)], [[...byLabel.keys()]]] })
-  })
+  it.each(CASES)(
+    "equal scikit-learn's for %s, however the rows are divided among nodes",
+    async (_name, data) => {
+      const partitions = fc.array(fc.nat(6), { minLength: data.rows, maxLength: data.rows })
+      const property = fc.property(partitions, (nodes) => {
+        const { metrics, details } = summarizeRows(data, (row) => nodes[row] ?? 0)
+        expect(metrics).toEqual(closeTo(data.metrics))
+        expect(details.baseline?.metrics).toEqual(closeTo(data.baseline))
+        expect(details.confusion).toEqual(data.confusion ?? [])
+        if (data.classes) expect(details.classes).toEqual(data.classes)
+      })
+      const byLabel = Array.from({ length: data.rows }, (_, row) => Number((data.labels[row] ?? 0) > 0))
+      await fc.assert(property, {
+        numRuns: 8,
+        examples: [[byLabel], [byLabel.map(() => 0)], [[...byLabel.keys()]]],
+      })
+    },
+  )
 
   it.each(CASES)(
     "equal scikit-learn's with sample_weight for %s, at any scale of the weights",

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import type { Statistic } from '../wire/generated/tributary.ts'
@@ -51,7 +51,7 @@ describe('validateStatistics', () => {
     expect(validateStatistics(statistics)).toContain(message)
   })
 
-  it('accepts only statistics whose summary is finite', () => {
+  it('accepts only statistics whose summary is finite', async () => {
     const names = fc.constantFrom(
       'target',
       'classes',
@@ -68,6 +68,6 @@ describe('validateStatistics', () => {
       const summary = summarizeEvaluations([NODE, { ...NODE, participant: 'b', statistics }], ALL_METRICS)
       expect(JSON.stringify(summary)).not.toContain('null')
     })
-    fc.assert(property, { numRuns: 300 })
+    await fc.assert(property, { numRuns: 300 })
   })
 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import { sum } from '#util/sum.ts'
@@ -24,7 +24,7 @@ describe('blurWeights', () => {
     expect([...blurWeights(Float32Array.from(weights), minimum)]).toEqual(want)
   })
 
-  it('keeps the total, and gives each weight to the minimum number of rows or more', () => {
+  it('keeps the total, and gives each weight to the minimum number of rows or more', async () => {
     const weight = fc.oneof(fc.constantFrom(1, 5), fc.float({ min: 2 ** -90, max: 2 ** 39, noNaN: true }))
     const property = fc.property(
       fc.array(weight, { minLength: 1, maxLength: 60, size: 'max' }),
@@ -36,7 +36,7 @@ describe('blurWeights', () => {
         expect(Math.min(...sizes)).toBeGreaterThanOrEqual(Math.min(minimum, weights.length))
       },
     )
-    fc.assert(property)
+    await fc.assert(property)
   })
 })
 

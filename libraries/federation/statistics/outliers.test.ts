@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { countColumns } from './count.ts'
 import { StatisticsRequest } from './request.ts'
@@ -33,8 +33,8 @@ describe('up to nine outliers', () => {
     expect(isRevealing(Float32Array.from(values), floor)).toBe(expected)
   })
 
-  it('can be recovered without the rule', () => {
-    fc.assert(
+  it('can be recovered without the rule', async () => {
+    await fc.assert(
       fc.property(OUTLIERS, (drawn) => {
         const { values, outliers } = drawWithOutliers({
           ...drawn,
@@ -47,8 +47,8 @@ describe('up to nine outliers', () => {
     )
   })
 
-  it('leave no trace of their value in a mean, a deviation, a histogram or a quantile', () => {
-    fc.assert(
+  it('leave no trace of their value in a mean, a deviation, a histogram or a quantile', async () => {
+    await fc.assert(
       fc.property(OUTLIERS, fc.constantFrom<object>(PLAIN, BINNED), (drawn, task) => {
         const result = publish(task, drawWithOutliers(drawn).values)
         expect(result.columns[0]).toMatchObject({ withheldFromMean: drawn.rows })
@@ -58,9 +58,9 @@ describe('up to nine outliers', () => {
     )
   })
 
-  it('leave no trace in the results of their group or of all groups', () => {
+  it('leave no trace in the results of their group or of all groups', async () => {
     const task = { ...PLAIN, groupBy: { column: 'g', categories: ['a', 'b'] } }
-    fc.assert(
+    await fc.assert(
       fc.property(OUTLIERS, (drawn) => {
         const g = [...repeat(0, drawn.rows), ...repeat(1, 300)]
         const [result, other] = [drawn.distance, 7e6].map((distance) =>
@@ -85,16 +85,18 @@ describe.each(Object.keys(ORDINARY))('an ordinary column: %s', (kind) => {
     [20, 0.98],
     [50, 1],
     [200, 1],
-  ])('keeps its mean with %d rows', (rows, share) => {
-    const kept = fc.sample(SEEDS, 200).filter((seed) => !isRevealing(drawColumn(kind, rows, seed), 10))
+  ])('keeps its mean with %d rows', async (rows, share) => {
+    const kept = (await fc.sample(SEEDS, { numRuns: 200 })).filter(
+      (seed) => !isRevealing(drawColumn(kind, rows, seed), 10),
+    )
     expect(kept.length / 200).toBeGreaterThanOrEqual(share)
   })
 })
 
 it.each(['normal', 'uniform', 'small integers', 'a trend'])(
   'keeps the mean beside a fine histogram: %s',
-  (kind) => {
-    fc.assert(
+  async (kind) => {
+    await fc.assert(
       fc.property(SEEDS, (seed) => {
         expect(publish(BINNED, drawColumn(kind, 1000, seed)).columns[0]).toHaveProperty('mean')
       }),

@@ -35,7 +35,7 @@ async function connectPinned(
     const call = new Promise<string>((resolve) => {
       const stream = client.participate()
       stream.on('data', ({ kind }: Assignment) => resolve(kind?.$case ?? 'nothing'))
-      stream.on('error', (error) => resolve(error.message))
+      stream.on('error', (error: Error) => resolve(error.message))
     })
     const answer = bytes.then(
       (response) => String(response.resume().statusCode),

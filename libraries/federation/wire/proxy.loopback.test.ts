@@ -40,7 +40,7 @@ it("tunnels gRPC calls through the proxy and verifies the hub's certificate", as
   const answer = await new Promise<string>((resolve) => {
     const stream = client.participate()
     stream.on('data', ({ kind }: Assignment) => resolve(kind?.$case ?? 'nothing'))
-    stream.on('error', (error) => resolve(error.message))
+    stream.on('error', (error: Error) => resolve(error.message))
   })
   expect([answer, proxy.targets, proxy.credentials]).toEqual(['idle', ['localhost:1'], ['edge:p@ss']])
 })

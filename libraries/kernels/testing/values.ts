@@ -1,5 +1,5 @@
 // Inputs and comparisons for the conformance tests of the kernels.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 export const f32 = (...values: number[]): Float32Array => Float32Array.from(values)
 

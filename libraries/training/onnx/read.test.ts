@@ -1,5 +1,5 @@
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   AttributeProto_AttributeType,
   AttributeProtoSchema,
@@ -221,7 +221,7 @@ describe('unsupported nodes', () => {
 })
 
 describe('untrusted input', () => {
-  it('throws only ModelError for arbitrary bytes', () => {
+  it('throws only ModelError for arbitrary bytes', async () => {
     const bytes = modelBytes(MLP)
     const flips = fc.array(fc.tuple(fc.nat(bytes.length - 1), fc.nat(255)), { minLength: 1, maxLength: 8 })
     const broken = flips.map((changes) => {
@@ -229,7 +229,7 @@ describe('untrusted input', () => {
       for (const [at, value] of changes) copy[at] = value
       return copy
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(broken, fc.uint8Array({ maxLength: 200 })), (garbage) => {
         try {
           readModel(garbage)

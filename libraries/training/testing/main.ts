@@ -3,7 +3,7 @@
  * summary per family, and exits with 1 on any mismatch.
  * Usage: make fuzz [CASES=10000] [SEED=1] [FAMILY="pools"]
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 import { findGradientMismatches } from './finite-differences.ts'
 import { FAMILIES } from './families/index.ts'
@@ -28,10 +28,9 @@ if (families.length === 0) {
 let failed = 0
 for (const family of families) {
   const started = process.cpuUsage()
+  const drawn = await fc.sample(family.cases, { numRuns: cases, seed })
   // Sort the cases by size, because the largest case in a batch determines how often the graph must run.
-  const drawn = fc
-    .sample(family.cases, { numRuns: cases, seed })
-    .sort((a, b) => countElements(a) - countElements(b))
+  drawn.sort((a, b) => countElements(a) - countElements(b))
   let wrong = 0
   for (let first = 0; first < drawn.length; first += BATCH) {
     const found = await findGradientMismatches(drawn.slice(first, first + BATCH))

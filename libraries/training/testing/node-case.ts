@@ -2,7 +2,7 @@
  * Generators for single-node gradient test cases. Input values are kept apart from each other and from the operator's
  * kinks (non-differentiable points), because finite differences are meaningless there.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 import { type Attributes, floatTensor, int64Tensor, type TensorValue } from '../graph/graph.ts'
 import { elementCount } from '../manifest.ts'

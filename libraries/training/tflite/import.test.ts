@@ -143,8 +143,8 @@ describe('importing a .tflite file', () => {
     expect(() => importTflite(file)).toThrow('once unshared')
   })
 
-  it('rejects or imports every damaged file, within a bounded size', () => {
-    const { accepted, rejected, growth } = fuzzImport(500, 1)
+  it('rejects or imports every damaged file, within a bounded size', async () => {
+    const { accepted, rejected, growth } = await fuzzImport(500, 1)
     expect(Math.min(accepted, rejected)).toBeGreaterThan(50)
     expect(growth).toBeLessThan(10)
   })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import { toBytes } from '../typed-arrays.ts'
@@ -61,8 +61,8 @@ describe('safetensors files', () => {
     expect(() => decodeSafetensors(bytes)).toThrow(expected)
   })
 
-  it('give tensors or a SafetensorsError, whichever byte is changed', () => {
-    fc.assert(
+  it('give tensors or a SafetensorsError, whichever byte is changed', async () => {
+    await fc.assert(
       fc.property(fc.nat(RECORDED.length - 1), fc.nat(255), (at, value) => {
         try {
           const { tensors } = decodeSafetensors(Uint8Array.from(RECORDED).with(at, value))

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { shareApiServer } from '#crds/testing/shared-api-server.ts'
 import type { ApiServer } from '#e2e/cluster/api-server.ts'
@@ -40,7 +40,7 @@ describe('API contract against a real API server', () => {
     const { clock } = createHarness()
     const local = createLocalKubeClient(new ObjectStore({ clock, newUid: () => randomUUID() }))
     await fc.assert(
-      fc.asyncProperty(WRITES, async (writes) => {
+      fc.property(WRITES, async (writes) => {
         const namespace = await newNamespace()
         const responses = await replayWrites(client, namespace, writes)
         expect(await replayWrites(local, namespace, writes)).toEqual(responses)

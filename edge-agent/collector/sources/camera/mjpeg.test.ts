@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import { fakeJpeg, segment } from '../../testing/frames.ts'
@@ -62,9 +62,9 @@ describe('MjpegParser', () => {
     expect(parse(stream, chunkBytes)).toEqual([A, 'tooLarge', C])
   })
 
-  it('terminates on any bytes', () => {
+  it('terminates on any bytes', async () => {
     const piece = fc.constantFrom('\xff', '\xd8', '\xd9', '\xda', '\0', '\x02', '--\n', '\xff\xd8\xff')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { maxLength: 60, size: 'max' }), (pieces) => {
         const events = parse(Buffer.from(pieces.join(''), 'latin1'), 3, 20)
         expect(events.every(({ length }) => length <= 20)).toBe(true)

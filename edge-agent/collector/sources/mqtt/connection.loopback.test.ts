@@ -202,7 +202,7 @@ describe('a broker that supports only MQTT 3.1.1', () => {
   ])('is contacted again with MQTT 3.1.1 when it $name', async ({ answer }) => {
     const versions: (number | undefined)[] = []
     const server = createServer((socket) => {
-      socket.once('data', (data) => {
+      socket.once('data', (data: Buffer) => {
         // The protocol version follows the protocol name.
         versions.push(data.at(8))
         socket.end(answer)

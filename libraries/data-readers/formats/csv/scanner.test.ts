@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import { AMBIGUOUS, CERTAIN } from '../../table/decimal-marks.ts'
@@ -50,8 +50,8 @@ const numberStrings = fc.oneof(
 )
 
 describe('RowScanner', () => {
-  it('parses numbers bit-identically to Number()', () => {
-    fc.assert(
+  it('parses numbers bit-identically to Number()', async () => {
+    await fc.assert(
       fc.property(fc.tuple(numberStrings, numberStrings, numberStrings), (cells) => {
         expect(scan(`${cells.join(';')}\n`)).toEqual({
           values: cells.map((cell) => Math.fround(Number(cell))),

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 
 import { getNoteTexts } from '#data-readers/table/notes.ts'
@@ -433,7 +433,7 @@ it('reads or skips every row, wherever the chunk boundaries fall', async () => {
     chunkBytes: fc.integer({ min: 1, max: 400 }),
   })
   await fc.assert(
-    fc.asyncProperty(file, async ({ faults, lineEnd, chunkBytes }) => {
+    fc.property(file, async ({ faults, lineEnd, chunkBytes }) => {
       const faultAt = new Map(faults)
       const rows = Array.from({ length: 64 }, (_, row) => row)
       const lines = rows.map((row) => faultAt.get(row)?.[1](row) ?? createCells(row).join())

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { BitReader, BitWriter } from '../bits.ts'
 import { ByteReader, ByteWriter } from '../bytes.ts'
@@ -16,8 +16,8 @@ const integer = fc.oneof(
 const classed = fc.array(fc.tuple(fc.nat(56), integer), { maxLength: 300 })
 
 describe('integer coding', () => {
-  it('round-trips any integer in any class', () => {
-    fc.assert(
+  it('round-trips any integer in any class', async () => {
+    await fc.assert(
       fc.property(classed, (list) => {
         const classes = Uint8Array.from(list, ([level]) => level)
         const values = Int32Array.from(list, ([, value]) => value)
@@ -112,11 +112,11 @@ describe('rANS coding', () => {
 })
 
 describe('bit fields', () => {
-  it('round-trips fields of any length', () => {
+  it('round-trips fields of any length', async () => {
     const field = fc
       .integer({ min: 0, max: 32 })
       .chain((length) => fc.tuple(fc.constant(length), fc.integer({ min: 0, max: 2 ** length - 1 })))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(field, { maxLength: 60 }), (fields) => {
         const writer = new BitWriter(fields.length * 4)
         for (const [length, value] of fields) writer.put(value, length)
@@ -164,9 +164,9 @@ describe('selectTopK', () => {
     expect([...selectTopK(Float32Array.from(values), two, fraction)]).toEqual(want)
   })
 
-  it('selects the same values as a full sort', () => {
+  it('selects the same values as a full sort', async () => {
     const lists = fc.array(fc.float({ noNaN: true }), { minLength: 1, maxLength: 200 })
-    fc.assert(
+    await fc.assert(
       fc.property(lists, fc.integer({ min: 1, max: 100 }), (list, percent) => {
         const values = Float32Array.from(list)
         const one = buildLayout([{ shape: [list.length], group: 0 }])

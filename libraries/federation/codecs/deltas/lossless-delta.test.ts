@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { getQuantization } from '../codec.ts'
 import { EncodingError } from '../errors.ts'
@@ -47,7 +47,7 @@ describe('lossless parameter deltas', () => {
     )
     const pairs = fc.array(fc.tuple(bits, bits), { minLength: 1, maxLength: 400 })
     await fc.assert(
-      fc.asyncProperty(pairs, fc.boolean(), async (list, square) => {
+      fc.property(pairs, fc.boolean(), async (list, square) => {
         const repeats = square ? 40 : 1
         const column = (which: 0 | 1): Float32Array =>
           new Float32Array(

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decideRound, getPhase, listCutOff, type RoundFacts } from './decide.ts'
 
@@ -197,8 +197,8 @@ describe('decideRound, for any input', () => {
     .record({ minimumUpdates: fc.integer({ min: 1, max: 4 }), accepted: subset, failed: subset })
     .map((changes) => aRound({ participants: names, ...changes }))
 
-  it('commits at the deadline if and only if the quorum is met', () => {
-    fc.assert(
+  it('commits at the deadline if and only if the quorum is met', async () => {
+    await fc.assert(
       fc.property(anyRound, (facts) => {
         const { act } = decideRound(facts, DEADLINE)
         expect(act).toBe(facts.accepted.size >= facts.minimumUpdates ? 'commit' : 'endShort')
@@ -206,8 +206,8 @@ describe('decideRound, for any input', () => {
     )
   })
 
-  it('always schedules a future wake-up when it waits', () => {
-    fc.assert(
+  it('always schedules a future wake-up when it waits', async () => {
+    await fc.assert(
       fc.property(anyRound, fc.integer({ min: 0, max: 2 * DEADLINE }), (facts, now) => {
         const decision = decideRound(facts, now)
         if (decision.act === 'wait') expect(decision.wakeAtMs).toBeGreaterThan(now)

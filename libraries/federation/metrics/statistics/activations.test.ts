@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { sum } from '#util/sum.ts'
 import { ActivationCollector, ActivationPool, isActivationHistogram } from './activations.ts'
@@ -11,9 +11,9 @@ function collect(peaks: readonly number[], minimum = 10) {
   return collector.finish(minimum)
 }
 
-it('sends no count below the floor, and nothing about samples beyond the tenth largest', () => {
+it('sends no count below the floor, and nothing about samples beyond the tenth largest', async () => {
   const peaks = fc.array(fc.double({ min: 0, max: 100, noNaN: true }), { minLength: 10, maxLength: 60 })
-  fc.assert(
+  await fc.assert(
     fc.property(peaks, (values) => {
       const histogram = collect(values) ?? expect.fail()
       expect(isActivationHistogram(histogram)).toBe(true)

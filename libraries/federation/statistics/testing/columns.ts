@@ -1,5 +1,5 @@
 // Generates columns with and without outliers, and plays an observer who looks for the outliers' value.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Random } from '#training/random.ts'
 
 type Draw = (random: Random, row: number) => number

@@ -2,7 +2,7 @@
  * Checks gradients under broadcasting with random shapes. The expected values are central differences of a float64
  * reference implementation.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { InferenceSession, Tensor } from '../../onnx/onnx-runtime.ts'
 import { describe, expect, it } from 'vitest'
 
@@ -50,7 +50,7 @@ describe('gradients under broadcasting', () => {
   it.each(Object.keys(SCALARS))('matches central differences for %s', async (op) => {
     const scalar = SCALARS[op] ?? ((a) => a)
     await fc.assert(
-      fc.asyncProperty(shapePair, async ([a, b]) => {
+      fc.property(shapePair, async ([a, b]) => {
         await expectGradients(op, [operand(a, 1), operand(b, 2)], (left, right) =>
           elementwise(scalar, left, right),
         )
@@ -62,7 +62,7 @@ describe('gradients under broadcasting', () => {
   it('matches central differences for MatMul', async () => {
     const size = fc.integer({ min: 1, max: 3 })
     await fc.assert(
-      fc.asyncProperty(shapePair, fc.tuple(size, size, size), async ([a, b], [rows, inner, columns]) => {
+      fc.property(shapePair, fc.tuple(size, size, size), async ([a, b], [rows, inner, columns]) => {
         const operands: [Operand, Operand] = [
           operand([...a.slice(-2), rows, inner], 1),
           operand([...b.slice(-2), inner, columns], 2),

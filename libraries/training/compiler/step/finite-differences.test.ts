@@ -2,7 +2,7 @@
  * Checks the gradients of randomly generated nodes against finite differences, one operator family at a time. `make
  * fuzz` runs the same generators for tens of thousands of cases.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import { OPERATORS } from '../../operators/index.ts'
@@ -15,7 +15,7 @@ const CASES = 60
 
 describe.each(FAMILIES)('gradients of $name', ({ cases }) => {
   it('matches finite differences', async () => {
-    const drawn = fc.sample(cases, { numRuns: CASES, seed: 20_260_823 })
+    const drawn = await fc.sample(cases, { numRuns: CASES, seed: 20_260_823 })
     expect((await findGradientMismatches(drawn)).map(describeMismatch)).toEqual([])
   })
 })
@@ -27,10 +27,11 @@ describe('operator family generators', () => {
   const ELSEWHERE =
     'Dropout GlobalAveragePool GlobalMaxPool Identity RandomUniform RandomUniformLike RandomNormal RandomNormalLike Bernoulli'
 
-  it('exist for all other differentiable operators', () => {
-    const drawn = new Set(
-      FAMILIES.flatMap(({ cases }) => fc.sample(cases, { numRuns: 2000, seed: 1 }).map(({ op }) => op)),
+  it('exist for all other differentiable operators', async () => {
+    const samples = await Promise.all(
+      FAMILIES.map(({ cases }) => fc.sample(cases, { numRuns: 2000, seed: 1 })),
     )
+    const drawn = new Set(samples.flat().map(({ op }) => op))
     const missing = [...OPERATORS.keys()].filter(
       (op) => !drawn.has(op) && !(op in logic) && !ELSEWHERE.split(' ').includes(op),
     )

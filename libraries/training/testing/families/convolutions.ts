@@ -1,5 +1,5 @@
 /* Gradient test cases for (transposed) convolutions, pooling and resizing in one and two spatial dimensions. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 import { type Attributes, floatTensor, int, ints } from '../../graph/graph.ts'
 import { type Family, type NodeCase, seeds, tensors } from '../node-case.ts'

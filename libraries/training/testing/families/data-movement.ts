@@ -1,5 +1,5 @@
 /* Gradient test cases for data movement operators: reshaping, slicing, tiling, padding and block rearrangement. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 import { int, ints, type TensorValue } from '../../graph/graph.ts'
 import { elementCount } from '../../manifest.ts'

@@ -1,5 +1,5 @@
 /* Gradient test cases for unary operators and broadcasting operators. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 import { type Attributes, float, type TensorValue } from '../../graph/graph.ts'
 import { elementCount } from '../../manifest.ts'

@@ -1,5 +1,5 @@
 /* Gradient test cases for gather, scatter, TopK and the losses that gather a class. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 import { int } from '../../graph/graph.ts'
 import { elementCount } from '../../manifest.ts'

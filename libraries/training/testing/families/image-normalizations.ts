@@ -1,5 +1,5 @@
 /* Gradient test cases for instance, group and local response normalization in one and two spatial dimensions. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 import { float, int } from '../../graph/graph.ts'
 import { type Family, type NodeCase, seeds, tensors } from '../node-case.ts'

@@ -1,5 +1,5 @@
 /* Gradient test cases for MatMul, Gemm, Einsum and Attention. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 import { float, int, type TensorValue } from '../../graph/graph.ts'
 import { type Family, type NodeCase, seeds, tensors } from '../node-case.ts'

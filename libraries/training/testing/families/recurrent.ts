@@ -1,5 +1,5 @@
 /* Gradient test cases for LSTM, GRU and RNN, with sequence lengths on both sides of the unrolling threshold. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 import { int } from '../../graph/graph.ts'
 import { type Family, type NodeCase, seeds, tensors } from '../node-case.ts'

@@ -1,5 +1,5 @@
 /* Gradient test cases for reductions, cumulative sums, softmax and normalization. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 import { float, int, type TensorValue } from '../../graph/graph.ts'
 import {

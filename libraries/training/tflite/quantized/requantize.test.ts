@@ -190,8 +190,8 @@ describe('importing a quantized file', () => {
     expect(() => importTflite(file)).toThrow(`has the scale ${scale} and the zero point ${zeroPoint}`)
   })
 
-  it('rejects or rewrites every file with damaged quantization parameters', () => {
-    const { accepted, rejected } = fuzzQuantization(300, 1)
+  it('rejects or rewrites every file with damaged quantization parameters', async () => {
+    const { accepted, rejected } = await fuzzQuantization(300, 1)
     expect(Math.min(accepted, rejected)).toBeGreaterThan(30)
   })
 })

@@ -1,7 +1,7 @@
 /* Damages recorded .tflite files. Each result must be rejected with a ModelError, or be imported. */
 import { readdirSync } from 'node:fs'
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 import { ModelError } from '../../errors.ts'
 import { isScaled, listTensors } from '../file/model.ts'
@@ -44,7 +44,7 @@ export interface FuzzResult {
 }
 
 /** Throws if the import fails with anything but a ModelError. */
-export function fuzzImport(cases: number, seed: number): FuzzResult {
+export async function fuzzImport(cases: number, seed: number): Promise<FuzzResult> {
   const files = damage.map(({ file, edits, cut }) => {
     const bytes = Buffer.from(FILES[file] ?? [])
     for (const { at, value, width } of edits)
@@ -54,11 +54,11 @@ export function fuzzImport(cases: number, seed: number): FuzzResult {
       )
     return bytes.subarray(0, Number.isFinite(cut) ? cut % bytes.length : undefined)
   })
-  return fuzz(files, cases, seed)
+  return await fuzz(files, cases, seed)
 }
 
 /** Like `fuzzImport`, but aims at scales, zero points, their counts, and the table with the axis just before them. */
-export function fuzzQuantization(cases: number, seed: number): FuzzResult {
+export async function fuzzQuantization(cases: number, seed: number): Promise<FuzzResult> {
   const targets = FILES.flatMap((file) => {
     const tensors = attempt(() => listTensors(readTflite(file, isSupported))) ?? []
     const fields = tensors.filter(isScaled).flatMap(({ encoding }) => [encoding.scales, encoding.zeroPoints])
@@ -71,10 +71,10 @@ export function fuzzQuantization(cases: number, seed: number): FuzzResult {
     bytes.writeInt32LE(value, start + 4 * words)
     return bytes
   })
-  return fuzz(files, cases, seed)
+  return await fuzz(files, cases, seed)
 }
 
-function fuzz(files: fc.Arbitrary<Uint8Array>, cases: number, seed: number): FuzzResult {
+async function fuzz(files: fc.Arbitrary<Uint8Array>, cases: number, seed: number): Promise<FuzzResult> {
   const result = { accepted: 0, rejected: 0, growth: 0 }
   const property = fc.property(files, (bytes) => {
     const onnx = attempt(() => importTflite(bytes).onnx)
@@ -86,7 +86,7 @@ function fuzz(files: fc.Arbitrary<Uint8Array>, cases: number, seed: number): Fuz
       throw new Error('no form and no reason')
     result.growth = Math.max(result.growth, version.length / bytes.length)
   })
-  fc.assert(property, { numRuns: cases, seed, endOnFailure: true })
+  await fc.assert(property, { numRuns: cases, seed, endOnFailure: true })
   return result
 }
 

@@ -1,5 +1,5 @@
 // Replays random writes to a few objects and records the results as text, so that two API servers can be compared.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { ApiError } from '#operator/kube/errors.ts'
 import { configMaps } from '#operator/kube/resources.ts'
