@@ -10,10 +10,10 @@ import { withLockWaiting } from '#build/common/lock.ts'
 import { stateFolder } from '#build/common/paths.ts'
 import { run } from '#build/common/run.ts'
 import { ensureVenv } from '#e2e/clients/python-venv.ts'
-import { ensureVenvModule, PIP_OPTIONS } from '#e2e/clients/python.ts'
+import { PIP_OPTIONS } from '#e2e/clients/python.ts'
 
 const PACKAGES = { 'node-red': '5.0.7', 'node-red-contrib-modbus': '5.60.2' }
-export const VERSIONS = { ...PACKAGES, 'modbus-serial': '8.0.25', pymodbus: '3.8.6' }
+export const VERSIONS = { ...PACKAGES, 'modbus-serial': '8.0.25', pymodbus: '3.17.0' }
 const INSTALL_MS = 10 * 60_000
 
 /** Each unit's raw temperature and speed registers, or null if reading them fails. */
@@ -25,7 +25,6 @@ export interface ModbusPlc extends AsyncDisposable {
 }
 
 export async function startPlc(port: number): Promise<ModbusPlc> {
-  await ensureVenvModule()
   const python = await ensureVenv([...PIP_OPTIONS, `pymodbus==${VERSIONS.pymodbus}`])
   const script = join(import.meta.dirname, 'plc.py')
   const child = spawn(python, [script, String(port)], { stdio: ['pipe', 'pipe', 'inherit'] })

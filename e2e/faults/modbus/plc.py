@@ -8,34 +8,40 @@ import asyncio
 import json
 import sys
 
-from pymodbus.datastore import ModbusSequentialDataBlock, ModbusServerContext, ModbusSlaveContext
+from pymodbus.constants import ExcCodes
 from pymodbus.server import ModbusTcpServer
+from pymodbus.simulator import DataType, SimData, SimDevice
 
 READ_COILS = 1
 READ_HOLDING_REGISTERS = 3
+WRITE_REGISTERS = 16
+UNITS = (1, 2)
+
+readable: dict[int, bool] = {}
 
 
-class Unit(ModbusSlaveContext):
-    def __init__(self) -> None:
-        # The default data blocks are shared by all units.
-        super().__init__(**{table: ModbusSequentialDataBlock.create() for table in ("di", "co", "ir", "hr")})
-        self.is_readable = False
+def create_unit(unit: int) -> SimDevice:
+    async def check(function: int, *_: object) -> ExcCodes | None:
+        return ExcCodes.ILLEGAL_ADDRESS if function == READ_HOLDING_REGISTERS and not readable.get(unit) else None
 
-    def validate(self, fc_as_hex: int, address: int, count: int = 1) -> bool:
-        return self.is_readable or fc_as_hex != READ_HOLDING_REGISTERS
+    bits = SimData(0, values=[False] * 16, datatype=DataType.BITS)
+    words = SimData(0, count=3, datatype=DataType.REGISTERS)
+    return SimDevice(unit, ([bits], [bits], [words], [words]), action=check)
 
-    def exchange(self, words: list[int] | None) -> list[int]:
-        self.is_readable = words is not None
-        self.setValues(READ_HOLDING_REGISTERS, 0, words or [0, 0])
-        return [int(self.getValues(READ_COILS, 0)[0]), self.getValues(READ_HOLDING_REGISTERS, 2)[0]]
+
+async def exchange(server: ModbusTcpServer, unit: int, words: list[int] | None) -> list[int]:
+    readable[unit] = words is not None
+    await server.async_setValues(unit, WRITE_REGISTERS, 0, words or [0, 0])
+    [coil] = await server.async_getValues(unit, READ_COILS, 0)
+    # This function code selects the same registers, and never fails.
+    return [int(coil), *await server.async_getValues(unit, WRITE_REGISTERS, 2)]
 
 
 async def main(port: str) -> None:
-    units = [Unit(), Unit()]
-    context = ModbusServerContext(dict(enumerate(units, 1)), single=False)
-    await ModbusTcpServer(context, address=("127.0.0.1", int(port))).serve_forever(background=True)
+    server = ModbusTcpServer([create_unit(unit) for unit in UNITS], address=("127.0.0.1", int(port)))
+    await server.serve_forever(background=True)
     while line := await asyncio.to_thread(sys.stdin.readline):
-        outputs = [unit.exchange(words) for unit, words in zip(units, json.loads(line), strict=True)]
+        outputs = [await exchange(server, unit, words) for unit, words in zip(UNITS, json.loads(line), strict=True)]
         print(json.dumps(outputs), flush=True)
 
 
