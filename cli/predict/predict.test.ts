@@ -17,7 +17,7 @@ import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vites
 import { minimalProfile, minimalRound } from '#crds/testing/manifests.ts'
 import { FORMATS } from '#data-readers/formats/testing/files.ts'
 import { splitCells } from '#data-readers/table/parse-cell.ts'
-import { ensureVenvModule, PIP_OPTIONS } from '#e2e/clients/python.ts'
+import { PIP_OPTIONS } from '#e2e/clients/python.ts'
 import { ensureVenv, readRequirements } from '#e2e/clients/python-venv.ts'
 import { colorModel, maskModel, plainPng } from '#edge-agent/testing/media-models.ts'
 import { ServedModels } from '#edge-agent/testing/served-models.ts'
@@ -29,7 +29,6 @@ import { CLI_PROGRAM } from '../testing/entry.ts'
 import { linearModel, train, writeJob } from '../testing/job-folder.ts'
 import { predict, type PredictFlags } from './predict.ts'
 
-await ensureVenvModule()
 const python = await ensureVenv([
   ...PIP_OPTIONS,
   ...(await readRequirements(new URL('requirements.txt', import.meta.url))),

@@ -1,16 +1,19 @@
-// Caches one Python venv per set of pinned requirements, for all checkouts. If TRIBUTARY_BENCH_PYTHON is set,
-// benchmarks use that interpreter without checking its packages.
+// Caches one Python venv per Python version and set of pinned requirements, for all checkouts. If
+// TRIBUTARY_BENCH_PYTHON is set, benchmarks use that interpreter without checking its packages.
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { access, chmod, glob, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { promisify } from 'node:util'
-import { cacheFolder } from '#build/common/paths.ts'
+import { cacheFolder, checkoutFolder } from '#build/common/paths.ts'
 
 const run = promisify(execFile)
 const VENVS = join(cacheFolder, 'venvs')
 const LIMITS = { timeout: 30 * 60_000, maxBuffer: 2 ** 24 }
-const UV = 'uv==0.14.0'
+const UV = 'uv==0.14.1'
+
+/** The interpreter's name, such as python3.14. */
+export const PYTHON = `python${(await readFile(join(checkoutFolder, '.python-version'), 'utf8')).trim()}`
 
 /** With this option, a module is compiled when it is first imported. Tests import few of a package's modules. */
 export const NO_COMPILE = '--no-compile'
@@ -35,7 +38,7 @@ export async function getBenchmarkPython(requirements: readonly string[]): Promi
   return process.env['TRIBUTARY_BENCH_PYTHON'] ?? (await ensureVenv(requirements))
 }
 
-/** @param requirements pip lines such as "torch==2.15.0", or `pip install` options */
+/** @param requirements pip lines such as "torch==2.16.0", or `pip install` options */
 export async function ensureVenv(requirements: readonly string[]): Promise<string> {
   Object.assign(process.env, NO_TELEMETRY)
   const venv = join(VENVS, hashRequirements(requirements))
@@ -52,10 +55,8 @@ export async function readRequirements(file: string | URL): Promise<string[]> {
 }
 
 function hashRequirements(requirements: readonly string[]): string {
-  // Older checkouts share the cache, and their venvs lack the hook.
-  const hook = requirements.includes(NO_COMPILE) ? [BYTECODE_HOOK] : []
   return createHash('sha256')
-    .update([...requirements, ...hook].sort().join('\n'))
+    .update([...requirements, PYTHON].sort().join('\n'))
     .digest('hex')
     .slice(0, 16)
 }
@@ -79,8 +80,18 @@ async function install(venv: string, requirements: readonly string[]): Promise<v
   }
 }
 
+async function createVenv(arguments_: readonly string[]): Promise<void> {
+  // The shims of pyenv choose the interpreter by the working directory.
+  await run(PYTHON, ['-m', 'venv', ...arguments_], { ...LIMITS, cwd: checkoutFolder }).catch(
+    (cause: unknown) => {
+      const remedy = 'install it with its venv module, and put it on the PATH'
+      throw new Error(`${PYTHON}, which .python-version names, cannot create a venv: ${remedy}`, { cause })
+    },
+  )
+}
+
 async function installWithPip(venv: string, requirements: readonly string[]): Promise<void> {
-  await run('python3', ['-m', 'venv', venv], LIMITS)
+  await createVenv([venv])
   const arguments_ = ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', ...requirements]
   await run(join(venv, 'bin', 'python'), arguments_, LIMITS)
 }
@@ -89,7 +100,7 @@ async function installWithPip(venv: string, requirements: readonly string[]): Pr
 async function installWithUv(venv: string, requirements: readonly string[]): Promise<void> {
   const installer = await ensureVenv([UV])
   const options = toSourceOptions((await run(installer, ['-m', 'pip', 'config', 'list'], LIMITS)).stdout)
-  await run('python3', ['-m', 'venv', '--without-pip', venv], LIMITS)
+  await createVenv(['--without-pip', venv])
   const command = ['pip', 'install', '--quiet', '--no-cache', '--no-config', '--system-certs', ...options]
   const target = `--python=${join(venv, 'bin', 'python')}`
   await run(join(installer, '../uv'), [...command, target, ...requirements], LIMITS)

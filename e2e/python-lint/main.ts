@@ -19,7 +19,7 @@ const files = listed.split('\n').filter((file) => file !== '' && !untyped.has(fi
 const packaged = files.filter((file) => file.startsWith(PACKAGE))
 const others = files.filter((file) => !file.startsWith(PACKAGE))
 const commands = [
-  [...RUFF, '--target-version=py311', ...others],
+  [...RUFF, '--target-version=py314', ...others],
   // FA finds annotations that the package's oldest Python cannot evaluate. PyTorch's exporter needs a newer one anyway.
   [...RUFF, '--target-version=py38', '--extend-select=FA', '--per-file-ignores=**/torch/*:FA', ...packaged],
   [...MYPY, '--cache-dir=.tributary/mypy', '--disallow-untyped-defs', ...others],

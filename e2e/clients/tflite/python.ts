@@ -1,9 +1,8 @@
 import { ensureVenv, readRequirements } from '../python-venv.ts'
-import { ensureVenvModule, PIP_OPTIONS } from '../python.ts'
+import { PIP_OPTIONS } from '../python.ts'
 
 /** Returns a Python interpreter that has LiteRT and OpenVINO. */
 export async function ensureRuntimesPython(): Promise<string> {
-  await ensureVenvModule()
   const requirements = await readRequirements(new URL('requirements.txt', import.meta.url))
   return await ensureVenv([...PIP_OPTIONS, ...requirements])
 }

@@ -1,15 +1,16 @@
-// Builds a trainer image without a registry: Debian's Python, pip packages, tributary-fl and files in /app. It has no shell.
+// Builds a trainer image without a registry: conda-forge's Python, pip packages, tributary-fl and files in /app.
+// It has no shell.
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { cp, mkdir, readdir, rename, rm, symlink } from 'node:fs/promises'
+import { cp, glob, mkdir, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
+import { CONDA_CLIENTS, ensureCondaPackages } from '#build/common/conda.ts'
 import { checkoutFolder, imagesFolder } from '#build/common/paths.ts'
 import { run } from '#build/common/run.ts'
 import { unpackPackages } from '#build/images/debian.ts'
 import { type Image, layerFile, packLayer, withImageLock, writeImage } from '#build/images/oci.ts'
 import { toImageArchitecture } from '#build/images/platform.ts'
-import { BYTECODE_HOOK, ensureVenv, NO_COMPILE, readRequirements } from '#e2e/clients/python-venv.ts'
-import { ensureVenvModule } from '#e2e/clients/python.ts'
+import { BYTECODE_HOOK, ensureVenv, NO_COMPILE, PYTHON, readRequirements } from '#e2e/clients/python-venv.ts'
 
 export interface TrainerImage {
   /** The image is docker.io/tributary/trainer:TAG. */
@@ -22,20 +23,16 @@ export interface TrainerImage {
 
 export const TEST_TRAINER: TrainerImage = { tag: 'dev', pip: [], files: [] }
 
-/** What the standard library and manylinux wheels link against. */
-const LIBRARIES = [
-  'libc6',
-  'libgcc-s1',
-  'libstdc++6',
-  'zlib1g',
-  'libexpat1',
-  'libssl3',
-  'libffi8',
-  'libbz2-1.0',
-  'liblzma5',
-  'libsqlite3-0',
-  'libuuid1',
+/** The venv's wheels and bytecode fit only the minor version in .python-version. */
+const INTERPRETER = 'python==3.14.8'
+/** The interpreter, its standard library and the libraries that they link against, relative to conda's prefix. */
+const INTERPRETER_FILES = [
+  `bin/{python,python3,${PYTHON}}`,
+  `lib/${PYTHON}/!(site-packages|config-*|ensurepip|idlelib|test|tkinter|turtledemo)`,
+  'lib/lib{bz2,crypto,expat,ffi,lzma,mpdec,sqlite3,ssl,uuid,z,zstd}.so.*',
 ]
+/** What manylinux wheels link against. */
+const LIBRARIES = ['libc6', 'libgcc-s1', 'libstdc++6', 'zlib1g']
 const CONFIG: Image['config'] = {
   User: '65532:65532',
   Env: ['PATH=/usr/local/bin', 'PYTHONPATH=/app', 'PYTHONUNBUFFERED=1', 'OPENBLAS_NUM_THREADS=1'],
@@ -51,7 +48,6 @@ export function trainerReference(tag: string): string {
 
 /** Returns a Python on this machine that has the image's pip packages. */
 export async function ensureTrainerPython(pip: readonly string[] = []): Promise<string> {
-  await ensureVenvModule()
   const pinned = await readRequirements(new URL('requirements.txt', import.meta.url))
   return await ensureVenv([...PIP_OPTIONS, ...pinned, ...pip])
 }
@@ -81,29 +77,38 @@ export async function ensureTrainerArchive(image = TEST_TRAINER): Promise<string
 
 /** Returns a build context whose `base` directory has Python and the packages of the venv. Cached. */
 async function ensureBase(python: string): Promise<string> {
-  const venvLibrary = path.join(python, '..', '..', 'lib')
-  // The venv's wheels and bytecode fit only its own minor version, such as python3.11.
-  const [version = ''] = await readdir(venvLibrary)
-  const debian = await unpackPackages(
-    [`${version}-minimal`, `lib${version}-minimal`, `lib${version}-stdlib`, ...LIBRARIES],
-    toImageArchitecture(process.arch),
-  )
-  const key = createHash('sha256').update(JSON.stringify([python, debian.packages]))
+  const debian = await unpackPackages(LIBRARIES, toImageArchitecture(process.arch))
+  const key = createHash('sha256').update(JSON.stringify([python, INTERPRETER, debian.packages]))
   const context = path.join(imagesFolder, `trainer-context-${key.digest('hex').slice(0, 16)}`)
   if (existsSync(context)) return context
   const draft = `${context}.new`
   const root = path.join(draft, 'base')
   await rm(draft, { recursive: true, force: true })
   await cp(debian.files, root, { recursive: true, verbatimSymlinks: true })
-  const packages = path.join(root, 'usr/local/lib', version, 'dist-packages')
-  await cp(path.join(venvLibrary, version, 'site-packages'), packages, { recursive: true, filter: isNeeded })
+  await copyInterpreter(path.join(root, 'usr/local'))
+  const packages = path.join('lib', PYTHON, 'site-packages')
+  await cp(path.join(python, '../..', packages), path.join(root, 'usr/local', packages), {
+    recursive: true,
+    filter: isNeeded,
+  })
   await rm(path.join(root, 'usr/share'), { recursive: true })
-  for (const folder of ['usr/local/bin', 'tmp']) await mkdir(path.join(root, folder))
-  for (const name of ['python', 'python3'])
-    await symlink(`../../bin/${version}`, path.join(root, 'usr/local/bin', name))
+  await mkdir(path.join(root, 'tmp'))
   await compileBytecode(python, root)
   await rename(draft, context)
   return context
+}
+
+async function copyInterpreter(target: string): Promise<void> {
+  const programs = await ensureCondaPackages([INTERPRETER])
+  if (programs === undefined)
+    throw new Error(`the trainer image needs ${INTERPRETER}: install one of ${CONDA_CLIENTS.join(', ')}`)
+  const cwd = path.dirname(programs)
+  const options = { recursive: true, verbatimSymlinks: true, filter: isNeeded }
+  for await (const file of glob(INTERPRETER_FILES, { cwd }))
+    await cp(path.join(cwd, file), path.join(target, file), options)
+  // Debug information is most of their size.
+  const binaries = await Array.fromAsync(glob([`bin/${PYTHON}`, 'lib/*/lib-dynload/*.so'], { cwd: target }))
+  await run('strip', binaries, { cwd: target })
 }
 
 function isNeeded(file: string): boolean {
