@@ -104,7 +104,7 @@ def test_the_extras_accept_the_oldest_tested_version_and_all_later_ones() -> Non
     assert extras["nvflare"] == ["nvflare>=" + TESTED_VERSIONS["nvflare"][0]]
 
 
-@pytest.mark.parametrize("installed", ["1.22.0", "1.26.1", "1.42.0"])
+@pytest.mark.parametrize("installed", ["1.22.0", "1.26.1", "1.47.0"])
 def test_accepts_a_tested_version(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], installed: str
 ) -> None:
@@ -113,7 +113,7 @@ def test_accepts_a_tested_version(
     assert capsys.readouterr().err == ""
 
 
-@pytest.mark.parametrize(("package", "installed"), [("flwr", "1.42.1"), ("flwr", "1.100.0"), ("nvflare", "2.10.0")])
+@pytest.mark.parametrize(("package", "installed"), [("flwr", "1.47.1"), ("flwr", "1.100.0"), ("nvflare", "2.10.0")])
 @pytest.mark.parametrize(("allow_untested", "codes"), [(False, {"UntestedVersion"}), (True, set())])
 def test_a_newer_version_warns_unless_the_flag_accepts_it(
     monkeypatch: pytest.MonkeyPatch,

@@ -5,7 +5,7 @@ import { ensureTrainerArchive, TEST_TRAINER, type TrainerImage, trainerReference
 
 const EXAMPLE = `
 Example:
-  node e2e/images/trainer/main.ts --tag mine --pip flwr==1.42.0 --files ./app --load
+  node e2e/images/trainer/main.ts --tag mine --pip flwr==1.47.0 --files ./app --load
 
 Then allow docker.io/tributary/trainer:mine in the chart's trainers.allowed, with anyCommand: true, and set
 trainer.container.command, such as [python, -m, tributary_fl.flower, "app.client:app"].`

@@ -32,9 +32,9 @@ class Plc:
     async def add(
         self, name: str, value: Any, type: str, declared: str | None = None, writable: bool = True
     ) -> None:
-        node = await self.server.nodes.objects.add_variable(
+        node = await self.server.nodes.objects.add_variable_with_id(
             ua.NodeId(name, 2),
-            name,
+            ua.QualifiedName(name),
             ua.Variant(value, ua.VariantType[type]),
             datatype=ua.NodeId(getattr(ua.ObjectIds, declared or type)),
         )
@@ -67,7 +67,8 @@ async def create_server(port: int, folder: Path, is_shifted: bool) -> Server:
     namespaces = [("urn:press", 6.0), ("urn:oven;1", 240.0)]
     for uri, value in reversed(namespaces) if is_shifted else namespaces:
         node_id = ua.NodeId(1001, await server.register_namespace(uri))
-        node = await server.nodes.objects.add_variable(node_id, "value", value)
+        variant = ua.Variant(value, ua.VariantType.Double)
+        node = await server.nodes.objects.add_variable_with_id(node_id, ua.QualifiedName("value"), variant)
         await node.set_writable()
     return server
 

@@ -10,7 +10,7 @@ from importlib import metadata
 from ._process import log, warn
 
 # The adapters use private parts of the frameworks. Keep the oldest equal to the extras in pyproject.toml.
-TESTED_VERSIONS = {"flwr": ("1.22.0", "1.42.0"), "nvflare": ("2.9.0", "2.9.0")}
+TESTED_VERSIONS = {"flwr": ("1.22.0", "1.47.0"), "nvflare": ("2.9.0", "2.9.0")}
 NO_TELEMETRY = {
     "FLWR_TELEMETRY_ENABLED": "0",
     "FLWR_DISABLE_UPDATE_CHECK": "1",
