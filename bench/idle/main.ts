@@ -30,7 +30,7 @@ try {
         buildRow('memory of an idle training pod', pod, node, baseline),
         buildRow('memory of an idle agent and its fetcher', agent, node, baseline),
       ],
-      versions: { flwr: '1.42.0' },
+      versions: { flwr: '1.47.0' },
     })
   } finally {
     await tributary.end()

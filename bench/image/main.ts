@@ -12,6 +12,7 @@ import { imageArchive } from '#build/images/build.ts'
 import { toImageArchitecture } from '#build/images/platform.ts'
 
 import { report, row } from '#build/report/rows.ts'
+import { PYTHON } from '#e2e/clients/python-venv.ts'
 import { sum } from '#util/sum.ts'
 
 const ONLY_FOR_GPUS = /^(nvidia|cuda|triton)/
@@ -32,7 +33,7 @@ try {
     '-r',
     requirements,
   ]
-  execFileSync('python3', args, { stdio: 'inherit' })
+  execFileSync(PYTHON, args, { cwd: import.meta.dirname, stdio: 'inherit' })
   const wheels = readdirSync(dir).map((name) => ({
     name,
     megabytes: statSync(join(dir, name)).size / 1e6,
@@ -51,7 +52,7 @@ try {
         note: `${ours.toFixed(1)} MB against ${total.toFixed(0)} MB; ${withoutCuda.toFixed(0)} MB without the CUDA packages`,
       }),
     ],
-    versions: { torch: '2.15.0', flwr: '1.42.0' },
+    versions: { torch: '2.16.0', flwr: '1.47.0' },
   })
 } finally {
   rmSync(dir, { recursive: true, force: true })

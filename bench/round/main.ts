@@ -40,7 +40,7 @@ try {
       ...toRows('against Flower', builtin, 30),
       ...toRows('with a Python trainer and 45 MB, against Flower', trainer, 5),
     ],
-    versions: { flwr: '1.42.0' },
+    versions: { flwr: '1.47.0' },
   })
 } finally {
   rmSync(dir, { recursive: true, force: true })
