@@ -72,7 +72,8 @@ function formatNextSteps(example: Example | typeof CITY, folder: string): string
   if (!TRAINER_EXAMPLES.includes(example)) return `Next: tributary run ${formatCommand([folder])}`
   const commands = [
     formatCommand(['cd', folder]),
-    'python3 -m venv .venv && . .venv/bin/activate',
+    // The detector's ONNX Runtime has no build for Python 3.15.
+    `${example === 'detection' ? 'python3.14' : 'python3'} -m venv .venv && . .venv/bin/activate`,
     'pip install -r requirements.txt',
     'tributary run . --allow-trainer --out out',
   ]
