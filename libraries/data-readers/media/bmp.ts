@@ -53,20 +53,23 @@ export async function decodeBmp(bytes: Uint8Array): Promise<Pixels> {
     const rgb = new Uint8Array(data.buffer, data.byteOffset, 3 * width * height)
     for (let pixel = 0; pixel < width * height; pixel++)
       for (let channel = 0; channel < 3; channel++)
-        rgb[3 * pixel + channel] =
-          ((data[4 * pixel + channel] as number) * 255) / (maximums[channel] as number)
+        rgb[3 * pixel + channel] = roundDown(data[4 * pixel + channel] as number, maximums[channel] as number)
     return { data: rgb, width, height, channels: 3 }
   } catch {
     throw corrupt('BMP')
   }
 }
 
-/** The decoder pads a channel of 5 bits with zeros, so that white is 248. Pillow stretches it to 255. */
+/** The decoder rounds to the nearest value when it stretches a channel of 5 bits to 8. Pillow rounds down. */
+function roundDown(stretched: number, maximum: number): number {
+  return Math.floor((Math.round((stretched * maximum) / 255) * 255) / maximum)
+}
+
 function listMaximums(file: Buffer): number[] {
   if (file.readUInt16LE(OFFSET.bits) !== 16) return [255, 255, 255]
   return [0, 4, 8].map((at) => {
     const mask =
       file.readUInt32LE(OFFSET.compression) === BIT_FIELDS ? file.readUInt32LE(OFFSET.masks + at) : 31
-    return (mask << Math.clz32(mask)) >>> 24
+    return Math.min(255, mask / (mask & -mask))
   })
 }
