@@ -337,14 +337,20 @@ describe('readTable', () => {
     })
   })
 
-  it('rejects a truncated compressed file, and a zstd file with several frames', async () => {
-    const text = `a,y\n${'1,2\n'.repeat(1000)}`
+  it('reads every frame of a zstd file', async () => {
+    const table = await read(Buffer.concat(['a,y\n1,', '2\n', '3,4\n'].map((text) => zstdCompressSync(text))))
+    expect(table.labels).toEqual(Float32Array.of(2, 4))
+  })
+
+  it('rejects a truncated compressed file, and a zstd file that ends with other bytes', async () => {
+    const text = `a,y\n${'1,2\n'.repeat(400)}`
     const error = await readError(gzipSync(text).subarray(0, -10), { name: 'cut.csv.gz' })
     expect(error.reason).toBe('DatasetUnreadable')
     expect(error.message).toContain('truncated or corrupt gzip file')
     const frame = zstdCompressSync(text)
-    for (const content of [frame.subarray(0, -5), Buffer.concat([frame, frame])]) {
-      expect((await readError(content)).message).toContain('not a single complete zstd frame')
+    const cut = frame.subarray(0, -5)
+    for (const content of [cut, Buffer.concat([frame, cut]), Buffer.concat([frame, Buffer.from('1,2\n')])]) {
+      expect((await readError(content)).message).toContain('truncated or corrupt zstd file')
     }
   })
 

@@ -92,11 +92,11 @@ async function findNonZero(file: FileHandle, start: number): Promise<number | un
 }
 
 async function* readZstd(file: FileHandle): AsyncGenerator<Buffer> {
-  const fault = 'it is not a single complete zstd frame; compress it again with zstd'
+  const fault = 'it is a truncated or corrupt zstd file'
   const unpack = createZstdDecompress({ chunkSize: CHUNK_BYTES })
   const { size } = await file.stat()
   yield* decompress(feedChunks(unpack, file, 0), unpack, fault)
-  // Node.js silently stops after the first of several frames.
+  // Node.js silently stops at bytes that do not begin a frame.
   if (unpack.bytesWritten < size) throw new UnreadableError(fault)
 }
 
