@@ -12,7 +12,7 @@ import { type Image, type Layer, layerFile, packLayer, withImageLock, writeImage
 import { toImageArchitecture, type Architecture } from './platform.ts'
 import { copyDecoders } from './decoders.ts'
 
-const maxImageBytes = 80_000_000
+const maxImageBytes = 85_000_000
 
 const CONFIG: Image['config'] = {
   User: '65532:65532',
