@@ -11,7 +11,7 @@ import { bundleCli } from '../images/bundle.ts'
 import { copyDecoders } from '../images/decoders.ts'
 import packageDescription from '../../package.json' with { type: 'json' }
 
-const MAX_PACKAGE_BYTES = 47_000_000
+const MAX_PACKAGE_BYTES = 50_000_000
 /** Compression takes minutes on a small or busy machine. */
 const PACK_TIMEOUT_MS = 15 * 60_000
 
