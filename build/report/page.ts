@@ -50,9 +50,7 @@ export function renderMarkdown(page: Page, recorded: ResultsFile): string {
     `Hardware, unless a section names another machine: ${machine}.`,
     ...sections.flatMap((part) => renderSection(page, part)),
     '## versions',
-    `${Object.entries(versions)
-      .map(([name, version]) => `${name} ${version}`)
-      .join(', ')}.`,
+    `Unless a section names other versions: ${formatVersions(versions)}.`,
   ]
   return `${paragraphs.join('\n\n')}\n`
 }
@@ -70,12 +68,15 @@ function formatHeadline(page: Page, parts: readonly Part[], [label, part, patter
   return [`[${label}](#${part})`, ...formatOutcome(page, row)]
 }
 
-function renderSection(page: Page, { name, date, machine, rows, plots }: Part): string[] {
+function renderSection(page: Page, { name, date, machine, versions, rows, plots }: Part): string[] {
   const { text, show, hideNotes } = page.parts[name] ?? { text: '' }
   const [worst] = rows.filter(isWorse).toSorted((a, b) => Number(a.value) - Number(b.value))
   const shown = rows.filter((row) => (show?.test(row.name) ?? true) || row === worst)
+  const run = [date, machine && `on ${machine}`, versions && `with ${formatVersions(versions)}`].filter(
+    Boolean,
+  )
   const summary = [
-    `\`${page.command} T=${page.folder}/${name}\`, ${date}${machine === undefined ? '' : `, on ${machine}`}`,
+    `\`${page.command} T=${page.folder}/${name}\`, ${run.join(', ')}`,
     ...(worst ? [`**Tributary is behind in ${countLosses(rows)} comparisons**`] : []),
   ]
   const links = plots.map(({ title }, index) => `- [${title}](${getPageName(page)}/${name}-${index + 1}.svg)`)
@@ -83,6 +84,12 @@ function renderSection(page: Page, { name, date, machine, rows, plots }: Part): 
   return [`## ${name}`, text, summary.join('. '), formatTable('Measurement', table), links.join('\n')].filter(
     (paragraph) => paragraph !== '',
   )
+}
+
+function formatVersions(versions: ResultsFile['versions']): string {
+  return Object.entries(versions)
+    .map(([name, version]) => `${name} ${version}`)
+    .join(', ')
 }
 
 function formatOutcome({ mustReach }: Page, row: Row, hideNote = false): string[] {

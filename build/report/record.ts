@@ -10,6 +10,8 @@ const Part = z.strictObject({
   date: z.string(),
   /** Set only if the part was measured on a different machine from the rest. */
   machine: z.string().optional(),
+  /** The versions of the part's run that differ from those of the page. */
+  versions: z.record(z.string(), z.string()).optional(),
   rows: z.array(Row).min(1),
   plots: z.array(Plot).default([]),
 })
@@ -48,18 +50,20 @@ export function mergeResults(
   const others = (known?.parts ?? []).filter(({ name }) => !measured.some((part) => part.name === name))
   const mainMachine = known && others.length > 0 ? known.machine : machine
   const elsewhere = machine === mainMachine ? {} : { machine }
-  const fresh = measured.map(({ name, result: { rows, plots } }) => ({
-    name,
-    date,
-    rows,
-    plots,
-    ...elsewhere,
-  }))
-  const parts = [...others, ...fresh].toSorted((a, b) => (a.name < b.name ? -1 : 1))
   const peerVersions = Object.fromEntries(measured.flatMap(({ result }) => Object.entries(result.versions)))
+  // The page's versions must stay true of the parts that did not run again.
+  const mainVersions = { ...versions, ...peerVersions, ...(others.length > 0 && known?.versions) }
+  const fresh = measured.map(({ name, result }) => {
+    const own = Object.entries({ ...versions, ...result.versions }).filter(
+      ([key, version]) => mainVersions[key] !== version,
+    )
+    const differing = own.length > 0 ? { versions: Object.fromEntries(own) } : {}
+    return { name, date, rows: result.rows, plots: result.plots, ...elsewhere, ...differing }
+  })
+  const parts = [...others, ...fresh].toSorted((a, b) => (a.name < b.name ? -1 : 1))
   return {
     machine: mainMachine,
-    versions: { ...known?.versions, ...versions, ...peerVersions },
+    versions: mainVersions,
     command,
     date,
     rows: parts.flatMap(({ rows }) =>

@@ -107,6 +107,18 @@ describe('Markdown page', () => {
       mergeResults(undefined, [{ name: 'one', result: { ...result, rows } }], environment),
     )
 
+  it('names newer versions only for the benchmark that ran with them', () => {
+    const newer = { ...environment, versions: { node: '26' } }
+    const text = renderMarkdown(page, mergeResults(recorded, [{ name: 'two', result }], newer))
+    expect(text).toContain('T=speed/one`, 2026-01-02\n')
+    expect(text).toContain('T=speed/two`, 2026-01-02, with node 26\n')
+    expect(text).toContain('other versions: node 24, peer 1.')
+    expect(mergeResults(recorded, [{ name: 'one', result }], newer).versions).toEqual({
+      node: '26',
+      peer: '1',
+    })
+  })
+
   it('shows the command, the hardware and all rows, without goals', () => {
     const text = renderMarkdown(page, recorded)
     expect(text).toContain('another machine: m.')
@@ -143,7 +155,7 @@ describe('Markdown page', () => {
     expect(opening).toContain('| Costs | Result | Details |')
     expect(opening).toContain('| [A step](#one) | **2× slower** | 2 s against 1 s |')
     expect(opening).toContain('[one](#one) (1 of 2)')
-    expect(text).toMatch(/## versions\n\nnode 24, peer 1\.\n$/)
+    expect(text).toMatch(/## versions\n\n.*: node 24, peer 1\.\n$/)
   })
 
   it.each([/missing/, /kernel|memory/])(
