@@ -30,6 +30,8 @@ const COMMON = {
   // Node.js loads the sources itself. Vite's runner slows every call across modules, and bypasses the compile cache.
   experimental: { viteModuleRunner: false, nodeLoader: false },
   exclude: EXCLUDED,
+  // A spy on a server that several tests share must keep the calls of all of them.
+  clearMocks: false,
   pool: createPool(),
   setupFiles: SETUP,
   env: COMPILE_CACHE_ENV,
