@@ -2,6 +2,7 @@
 import 'reflect-metadata'
 import { webcrypto, X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
+import * as x509 from '@peculiar/x509'
 import { HUB_SERVER_NAME } from '#federation/wire/protocol.ts'
 import { TWINS_SERVICE } from '#federation/wire/twins-api.ts'
 
@@ -33,8 +34,6 @@ export async function createServerCertificates(
   { name, host, aliases = [] }: { name: string; host: string; aliases?: readonly string[] },
   now: number,
 ): Promise<ServerCertificates> {
-  // The bundler would run a static import before reflect-metadata, which the library needs.
-  const x509 = await import('@peculiar/x509')
   x509.cryptoProvider.set(webcrypto as never)
   const validity = { notBefore: new Date(now - BACKDATED_MS), notAfter: new Date(now + TEN_YEARS_MS) }
   const authorityKeys = await generateKeys()

@@ -2,6 +2,8 @@
 import 'reflect-metadata'
 import { webcrypto } from 'node:crypto'
 
+import * as x509 from '@peculiar/x509'
+
 export interface SelfSigned {
   /** PEM. */
   readonly certificate: string
@@ -15,8 +17,6 @@ const TEN_YEARS_MS = 3650 * 24 * 3600 * 1000
 const BACKDATED_MS = 24 * 3600 * 1000
 
 export async function createSelfSigned(serverName: string, now: number): Promise<SelfSigned> {
-  // The bundler would run a static import before reflect-metadata, which the library needs.
-  const x509 = await import('@peculiar/x509')
   x509.cryptoProvider.set(webcrypto as never)
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify'])
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
