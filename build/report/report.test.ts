@@ -155,7 +155,7 @@ describe('Markdown page', () => {
     expect(opening).toContain('| Costs | Result | Details |')
     expect(opening).toContain('| [A step](#one) | **2× slower** | 2 s against 1 s |')
     expect(opening).toContain('[one](#one) (1 of 2)')
-    expect(text).toMatch(/## versions\n\n.*: node 24, peer 1\.\n$/)
+    expect(text).toMatch(/## versions\n\nUnless a section names other versions: node 24, peer 1\.\n$/)
   })
 
   it.each([/missing/, /kernel|memory/])(
