@@ -101,8 +101,6 @@ export default defineConfig({
           'error',
           { considerDefaultExhaustiveForUnions: true, allowDefaultCaseForExhaustiveSwitch: true },
         ],
-        // The rule rejects `once(process, 'SIGINT')`, because Node.js's types declare `process` as an interface.
-        'typescript/no-unsafe-class-instance-assignment': 'off',
         'typescript/explicit-module-boundary-types': 'error',
         'typescript/restrict-template-expressions': ['error', { allowNumber: true, allowBoolean: true }],
         'typescript/no-confusing-void-expression': ['error', { ignoreArrowShorthand: true }],
@@ -120,6 +118,16 @@ export default defineConfig({
         'max-lines-per-function': ['error', { max: 80 }],
         ...restrict(ENVIRONMENT),
       },
+    },
+    {
+      // These files pass `once` an emitter that the types do not declare as an instance of the class, such as `process`.
+      files: [
+        'cli/dashboard/{dashboard,folder}.ts',
+        'e2e/demo/city/main.ts',
+        'e2e/faults/actuators/plant.ts',
+        'examples/coap/bridge.ts',
+      ],
+      rules: { 'typescript/no-unsafe-class-instance-assignment': 'off' },
     },
     { files: PRODUCT, rules: { ...restrict(...IN_PRODUCT), 'tributary/no-message-parsing': 'error' } },
     { files: ['**/released-messages.ts', ...TESTS], rules: { 'tributary/no-message-parsing': 'off' } },
