@@ -2,11 +2,12 @@
 // Starts `tributary` from the package's bundle if there is one, otherwise from the sources. Uses only syntax that old
 // Node.js versions can parse, so that they print the version error.
 // It uses the globals process and URL, because static imports would load before the version check.
-const major = Number(process.versions.node.split('.')[0])
+const [major, minor] = process.versions.node.split('.').map(Number)
 const bundle = new URL('../program/main.mjs', import.meta.url)
 
-if (major < 26) {
-  process.stderr.write(`tributary: needs Node.js 26 or newer; this is ${process.versions.node}\n`)
+// 26.13 is the first release with long-term support. Earlier ones can silently drop parts of a zstd file.
+if (major < 26 || (major === 26 && minor < 13)) {
+  process.stderr.write(`tributary: needs Node.js 26.13 or newer; this is ${process.versions.node}\n`)
   process.exitCode = 2
 } else {
   import('node:fs').then(({ existsSync }) => (existsSync(bundle) ? import(bundle.href) : runSources()))

@@ -9,10 +9,13 @@ import packageDescription from '../../package.json' with { type: 'json' }
 
 const launcher = path.join(checkoutFolder, 'bin/tributary.mjs')
 
-it('exits with a clear error on an unsupported Node.js version', () => {
-  const older = "data:text/javascript,Object.defineProperty(process.versions,'node',{value:'24.21.0'})"
+it.each(['24.21.0', '26.3.0'])('exits with a clear error on Node.js %s', (version) => {
+  const older = `data:text/javascript,Object.defineProperty(process.versions,'node',{value:'${version}'})`
   const { status, stderr } = spawnSync(process.execPath, [`--import=${older}`, launcher, '--version'])
-  expect([status, stderr.toString()]).toEqual([2, 'tributary: needs Node.js 26 or newer; this is 24.21.0\n'])
+  expect([status, stderr.toString()]).toEqual([
+    2,
+    `tributary: needs Node.js 26.13 or newer; this is ${version}\n`,
+  ])
 })
 
 it('exits with a clear error if it is installed from git on Windows', () => {

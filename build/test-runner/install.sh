@@ -67,7 +67,8 @@ installed() { node_modules/.bin/node build/test-runner/installed.ts "$@"; }
 # Links the system Node.js into node_modules/.bin. If it is too old, installs the version in package-lock.json instead.
 provide_node() {
   local node package
-  node=$(node -p 'parseInt(process.versions.node) >= 26 ? process.execPath : ""')
+  node=$(node -p 'const [major, minor] = process.versions.node.split(".").map(Number)
+    major > 26 || (major === 26 && minor >= 13) ? process.execPath : ""')
   if [ -z "$node" ]; then
     # Same binary package that the "node" package downloads; it has a different name on Apple silicon.
     package=$(node -p '
