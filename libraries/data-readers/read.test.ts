@@ -349,7 +349,9 @@ describe('readTable', () => {
     expect(error.message).toContain('truncated or corrupt gzip file')
     const frame = zstdCompressSync(text)
     const cut = frame.subarray(0, -5)
-    for (const content of [cut, Buffer.concat([frame, cut]), Buffer.concat([frame, Buffer.from('1,2\n')])]) {
+    // The first four bytes of a frame are its magic number.
+    const tails = [cut, Buffer.from('1,2\n'), ...[1, 2, 3, 4].map((length) => frame.subarray(0, length))]
+    for (const content of [cut, ...tails.map((tail) => Buffer.concat([frame, tail]))]) {
       expect((await readError(content)).message).toContain('truncated or corrupt zstd file')
     }
   })

@@ -91,13 +91,10 @@ async function findNonZero(file: FileHandle, start: number): Promise<number | un
   return undefined
 }
 
-async function* readZstd(file: FileHandle): AsyncGenerator<Buffer> {
-  const fault = 'it is a truncated or corrupt zstd file'
-  const unpack = createZstdDecompress({ chunkSize: CHUNK_BYTES })
-  const { size } = await file.stat()
-  yield* decompress(feedChunks(unpack, file, 0), unpack, fault)
-  // Node.js silently stops at bytes that do not begin a frame.
-  if (unpack.bytesWritten < size) throw new UnreadableError(fault)
+function readZstd(file: FileHandle): AsyncGenerator<Buffer> {
+  // By default, Node.js silently drops bytes after a frame, including the start of a truncated next frame.
+  const unpack = createZstdDecompress({ chunkSize: CHUNK_BYTES, rejectGarbageAfterEnd: true })
+  return decompress(feedChunks(unpack, file, 0), unpack, 'it is a truncated or corrupt zstd file')
 }
 
 /** Stops when the decompressor leaves input unused. The pipeline consumes a chunk before requesting the next. */
@@ -120,7 +117,7 @@ async function* decompress(
   try {
     for await (const chunk of unpack) yield chunk as Buffer
   } catch (error) {
-    const isInContent = (error as NodeJS.ErrnoException).code?.startsWith('Z') === true
+    const isInContent = /^(?:Z|ERR_TRAILING_JUNK)/.test((error as NodeJS.ErrnoException).code ?? '')
     throw isInContent ? new UnreadableError(fault) : error
   }
 }
