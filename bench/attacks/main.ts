@@ -5,11 +5,13 @@ import { createInterface } from 'node:readline'
 import { parseArgs } from 'node:util'
 
 import { formatRow, report, type Row, row } from '#build/report/rows.ts'
-import { getBenchmarkPython, readRequirements } from '#e2e/clients/python-venv.ts'
+import { getBenchmarkPython, readPins, readRequirements } from '#e2e/clients/python-venv.ts'
 import { CommittedRound, type MergedRound } from '#e2e/faults/audit/committed-round.ts'
 import { Protection } from '#federation/privacy/settings.ts'
 import { type Distribution, readDigits } from '../digits.ts'
 import { flipLabels, measureAccuracy, PARAMETERS, toSamples, train } from './softmax.ts'
+
+const REQUIREMENTS = new URL('requirements.txt', import.meta.url)
 
 interface Attack {
   /** ByzFL's class. */
@@ -41,9 +43,7 @@ const ATTACKS: readonly Attack[] = [
 const { values: options } = parseArgs({
   options: { rounds: { type: 'string', default: '20' }, python: { type: 'string' }, out: { type: 'string' } },
 })
-const python =
-  options.python ??
-  (await getBenchmarkPython(await readRequirements(new URL('requirements.txt', import.meta.url))))
+const python = options.python ?? (await getBenchmarkPython(await readRequirements(REQUIREMENTS)))
 const peer = spawn(python, [new URL('peer.py', import.meta.url).pathname], {
   stdio: ['pipe', 'pipe', 'inherit'],
 })
@@ -127,4 +127,4 @@ for (const distribution of ['IID', 'non-IID'] as const) {
   }
 }
 peer.stdin.end()
-report({ rows, versions: { byzfl: '0.0.11' } })
+report({ rows, versions: await readPins(REQUIREMENTS, ['byzfl']) })

@@ -15,8 +15,10 @@ import { z } from 'zod'
 
 import { checkoutFolder } from '#build/common/paths.ts'
 import { report, row, type Row } from '#build/report/rows.ts'
-import { getBenchmarkPython, readRequirements } from '#e2e/clients/python-venv.ts'
+import { getBenchmarkPython, readPins, readRequirements } from '#e2e/clients/python-venv.ts'
 import { sum } from '#util/sum.ts'
+
+const REQUIREMENTS = new URL('requirements.txt', import.meta.url)
 
 interface Case {
   readonly name: string
@@ -43,7 +45,7 @@ const TIMEOUT_MS = 15 * 60_000
 const { values } = parseArgs({
   options: { only: { type: 'string', multiple: true }, out: { type: 'string' } },
 })
-const python = await getBenchmarkPython(await readRequirements(new URL('requirements.txt', import.meta.url)))
+const python = await getBenchmarkPython(await readRequirements(REQUIREMENTS))
 await using root = await mkdtempDisposable(join(tmpdir(), 'tributary-bench-consortium-'))
 await runPython('write_data.py', root.path)
 const rows: Row[] = []
@@ -67,7 +69,7 @@ for (const each of listCases().filter(({ name }) => values.only?.includes(name) 
 }
 if (CENSUS === undefined)
   rows.push(row({ name: 'census', value: null, goal: 0, note: 'TRIBUTARY_BENCH_CENSUS is not set' }))
-report({ rows, versions: { opacus: '1.6.0' } })
+report({ rows, versions: await readPins(REQUIREMENTS, ['opacus']) })
 
 function listCases(): Case[] {
   const locate = (dir: string, sites: string) => ({

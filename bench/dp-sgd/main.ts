@@ -6,12 +6,13 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 
 import { report, type Row } from '#build/report/rows.ts'
-import { getBenchmarkPython, readRequirements } from '#e2e/clients/python-venv.ts'
+import { getBenchmarkPython, readPins, readRequirements } from '#e2e/clients/python-venv.ts'
 
 import { convolutionalNetwork, denseModel, twoLayerNetwork } from '../models.ts'
 import { compareSpeed } from '../training/compare.ts'
 import { TrainerProcess } from '../training/trainer-process.ts'
 
+const REQUIREMENTS = new URL('requirements.txt', import.meta.url)
 /** As in peer.py. The steps make all models take similar time. The goal is Opacus's time divided by ours. */
 const MODELS = {
   softmax: { build: () => denseModel([196, 10], 1), steps: 200, goal: 1 },
@@ -29,9 +30,7 @@ const { values: options } = parseArgs({
     out: { type: 'string' },
   },
 })
-const python =
-  options.python ??
-  (await getBenchmarkPython(await readRequirements(new URL('requirements.txt', import.meta.url))))
+const python = options.python ?? (await getBenchmarkPython(await readRequirements(REQUIREMENTS)))
 const pair = {
   ours: new TrainerProcess(process.execPath, [new URL('worker.ts', import.meta.url).pathname]),
   peer: new TrainerProcess(python, [new URL('peer.py', import.meta.url).pathname]),
@@ -54,7 +53,10 @@ try {
     const each = { model, optimizer: 'SGD', batch: 32, threads: 1 } as const
     rows.push(await compareSpeed(pair, each, { ...rules, seconds: 20, limitSeconds: 120 }))
   }
-  report({ rows, versions: { torch: await pair.peer.getTorchVersion(), opacus: '1.6.0' } })
+  report({
+    rows,
+    versions: { torch: await pair.peer.getTorchVersion(), ...(await readPins(REQUIREMENTS, ['opacus'])) },
+  })
 } finally {
   pair.ours.close()
   pair.peer.close()

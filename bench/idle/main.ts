@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { Flower } from '../round/flower.ts'
+import { FLOWER_VERSION, Flower } from '../round/flower.ts'
 import { Tributary } from '../round/tributary.ts'
 import { killTree, readMemoryUsage, type Memory, startProcess } from '../processes.ts'
 import { report, row, type Row, SHARE_OF_LIMIT } from '#build/report/rows.ts'
@@ -30,7 +30,7 @@ try {
         buildRow('memory of an idle training pod', pod, node, baseline),
         buildRow('memory of an idle agent and its fetcher', agent, node, baseline),
       ],
-      versions: { flwr: '1.47.0' },
+      versions: FLOWER_VERSION,
     })
   } finally {
     await tributary.end()

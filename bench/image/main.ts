@@ -12,7 +12,7 @@ import { imageArchive } from '#build/images/build.ts'
 import { toImageArchitecture } from '#build/images/platform.ts'
 
 import { report, row } from '#build/report/rows.ts'
-import { PYTHON } from '#e2e/clients/python-venv.ts'
+import { PYTHON, readPins } from '#e2e/clients/python-venv.ts'
 import { sum } from '#util/sum.ts'
 
 const ONLY_FOR_GPUS = /^(nvidia|cuda|triton)/
@@ -52,7 +52,7 @@ try {
         note: `${ours.toFixed(1)} MB against ${total.toFixed(0)} MB; ${withoutCuda.toFixed(0)} MB without the CUDA packages`,
       }),
     ],
-    versions: { torch: '2.16.0', flwr: '1.47.0' },
+    versions: await readPins(requirements),
   })
 } finally {
   rmSync(dir, { recursive: true, force: true })

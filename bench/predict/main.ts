@@ -9,18 +9,18 @@ import { join } from 'node:path'
 import { checkoutFolder } from '#build/common/paths.ts'
 import { run } from '#build/common/run.ts'
 import { report, row } from '#build/report/rows.ts'
-import { getBenchmarkPython, readRequirements } from '#e2e/clients/python-venv.ts'
+import { getBenchmarkPython, readPins, readRequirements } from '#e2e/clients/python-venv.ts'
 import { withDescription } from '#training/data/data-description.ts'
 import { modelBytes, node, weight, x } from '#training/testdata/models.ts'
 
 import { measureUsage, type Usage } from '../campaign-cost/usage.ts'
 
+const REQUIREMENTS = new URL('requirements.txt', import.meta.url)
 const ROWS = 1_000_000
 const RUNS = 3
 const SCRIPT = join(import.meta.dirname, 'reference.py')
 
-const requirements = await readRequirements(new URL('requirements.txt', import.meta.url))
-const python = await getBenchmarkPython(requirements)
+const python = await getBenchmarkPython(await readRequirements(REQUIREMENTS))
 using root = mkdtempDisposableSync(join(tmpdir(), 'tributary-predict-'))
 const [model, small, large, ourFile, theirFile] = [
   'model.onnx',
@@ -67,7 +67,7 @@ report({
       note: `${describe(ours)} against ${describe(tenth)}`,
     }),
   ],
-  versions: Object.fromEntries(requirements.map((line) => line.split('==') as [string, string])),
+  versions: await readPins(REQUIREMENTS),
 })
 
 function toCommand(table: string): string[] {

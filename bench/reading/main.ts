@@ -9,13 +9,14 @@ import { join } from 'node:path'
 
 import { Random } from '#training/random.ts'
 
-import { getBenchmarkPython, readRequirements } from '#e2e/clients/python-venv.ts'
+import { getBenchmarkPython, readPins, readRequirements } from '#e2e/clients/python-venv.ts'
 import { type Row, report, row } from '#build/report/rows.ts'
 import { median } from '../statistics.ts'
 import { measureGrowth } from './growth.ts'
 import { measureImages } from './images.ts'
 import { measureOurs, measurePeer } from './measure.ts'
 
+const REQUIREMENTS = new URL('requirements.txt', import.meta.url)
 const COLUMNS = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'label']
 const FILE_BYTES = 150e6
 const REPETITIONS = 5
@@ -34,8 +35,7 @@ function uniform(random: Random): number {
 await compare()
 
 async function compare(): Promise<void> {
-  const requirements = await readRequirements(new URL('requirements.txt', import.meta.url))
-  const python = await getBenchmarkPython(requirements)
+  const python = await getBenchmarkPython(await readRequirements(REQUIREMENTS))
   const dir = mkdtempSync(join(tmpdir(), 'tributary-reading-'))
   try {
     const rows = Object.entries(KINDS).flatMap(([kind, number]) => {
@@ -44,8 +44,7 @@ async function compare(): Promise<void> {
       return measureReaders(kind, { file, numbers, python })
     })
     rows.push(...measureImages(dir, python), ...measureGrowth(dir))
-    const versions = requirements.map((line) => line.split('==') as [string, string])
-    report({ rows, versions: Object.fromEntries(versions) })
+    report({ rows, versions: await readPins(REQUIREMENTS) })
   } finally {
     rmSync(dir, { recursive: true, force: true })
   }

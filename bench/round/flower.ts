@@ -4,10 +4,11 @@ import { once } from 'node:events'
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 
-import { NO_TELEMETRY, getBenchmarkPython, readRequirements } from '#e2e/clients/python-venv.ts'
+import { NO_TELEMETRY, getBenchmarkPython, readPins, readRequirements } from '#e2e/clients/python-venv.ts'
 import { cpuSeconds, killTree, readMemoryUsage, type Memory, startProcess } from '../processes.ts'
 
 const REQUIREMENTS = new URL('requirements.txt', import.meta.url)
+export const FLOWER_VERSION = await readPins(REQUIREMENTS, ['flwr'])
 const APP = new URL('flower/', import.meta.url).pathname
 const CONTROL = '127.0.0.1:8000'
 /** Flower's imports are slow, especially on a busy machine. */

@@ -11,7 +11,7 @@ import { parseArgs } from 'node:util'
 import { report, row, type Row } from '#build/report/rows.ts'
 import { ensureTrainerPython } from '#e2e/images/trainer/image.ts'
 import { median } from '../statistics.ts'
-import { Flower, type RoundTimes } from './flower.ts'
+import { FLOWER_VERSION, Flower, type RoundTimes } from './flower.ts'
 import { Tributary } from './tributary.ts'
 import { BUILTIN, withPythonTrainer, type Workload } from './workloads.ts'
 
@@ -40,7 +40,7 @@ try {
       ...toRows('against Flower', builtin, 30),
       ...toRows('with a Python trainer and 45 MB, against Flower', trainer, 5),
     ],
-    versions: { flwr: '1.47.0' },
+    versions: FLOWER_VERSION,
   })
 } finally {
   rmSync(dir, { recursive: true, force: true })

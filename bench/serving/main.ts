@@ -9,7 +9,7 @@ import { join } from 'node:path'
 
 import { type Row, report, row } from '#build/report/rows.ts'
 import { createPreprocessor } from '#data-readers/media/media.ts'
-import { getBenchmarkPython, readRequirements } from '#e2e/clients/python-venv.ts'
+import { getBenchmarkPython, readPins, readRequirements } from '#e2e/clients/python-venv.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
 import { applyDataSettings } from '#training/data/data.ts'
 import { InferenceSession, Tensor } from '#training/onnx/onnx-runtime.ts'
@@ -20,6 +20,7 @@ import { median } from '../statistics.ts'
 import { binaryRequest, drawJpeg, fetchScores, type InferenceRequest, jsonRequest, send } from './requests.ts'
 import { type Server, startAgent, startKServe, waitForModels } from './servers.ts'
 
+const REQUIREMENTS = new URL('requirements.txt', import.meta.url)
 const COLUMNS = 90
 const TURNS = 11
 /** A turn takes about a second, which the 10 ms ticks of /proc measure to 1 %. */
@@ -49,8 +50,7 @@ const MODELS = {
   ),
 }
 
-const requirements = await readRequirements(new URL('requirements.txt', import.meta.url))
-const python = await getBenchmarkPython(requirements)
+const python = await getBenchmarkPython(await readRequirements(REQUIREMENTS))
 const folder = mkdtempSync(join(tmpdir(), 'tributary-serving-'))
 const servers: Server[] = []
 try {
@@ -60,9 +60,7 @@ try {
   servers.push(kserve)
   for (const server of servers) await waitForModels(server, MODELS)
   const rows = [...(await compareTable(agent, kserve)), ...(await compareImage(agent, kserve))]
-  const pins = requirements.map((line) => line.split('==') as [string, string])
-  const versions = pins.filter(([name]) => name === 'kserve' || name === 'onnxruntime')
-  report({ rows, versions: Object.fromEntries(versions) })
+  report({ rows, versions: await readPins(REQUIREMENTS, ['kserve', 'onnxruntime']) })
 } finally {
   for (const server of servers) await server.stop()
   rmSync(folder, { recursive: true })

@@ -21,12 +21,13 @@ import { checkoutFolder } from '#build/common/paths.ts'
 import { run } from '#build/common/run.ts'
 import { bundleCli } from '#build/images/bundle.ts'
 import { report, row, type Row } from '#build/report/rows.ts'
-import { getBenchmarkPython, readRequirements } from '#e2e/clients/python-venv.ts'
+import { getBenchmarkPython, readPins, readRequirements } from '#e2e/clients/python-venv.ts'
 import { ensureAddon } from '#kernels/native/build.ts'
 import { formatBytes } from '#util/text/bytes.ts'
 
 import { measureUsage } from '../campaign-cost/usage.ts'
 
+const REQUIREMENTS = new URL('requirements.txt', import.meta.url)
 const ROWS = 1_000_000
 const COLUMNS = 20
 const SITE_ROWS = 20_000
@@ -45,8 +46,7 @@ const Federated = z.object({
 })
 const TestResult = z.object({ metrics: z.object({ accuracy: z.number() }) })
 
-const requirements = await readRequirements(new URL('requirements.txt', import.meta.url))
-const python = await getBenchmarkPython(requirements)
+const python = await getBenchmarkPython(await readRequirements(REQUIREMENTS))
 using root = mkdtempDisposableSync(join(tmpdir(), 'tributary-trees-'))
 const packaged = await bundlePackage()
 
@@ -58,7 +58,7 @@ report({
     ...(await compareScript(3600)),
     ...(await compareScript(36_000)),
   ],
-  versions: Object.fromEntries(requirements.map((line) => line.split('==') as [string, string])),
+  versions: await readPins(REQUIREMENTS),
 })
 
 function runPeer(...args: (string | number)[]): Promise<string> {

@@ -54,6 +54,15 @@ export async function readRequirements(file: string | URL): Promise<string[]> {
   return lines.map((line) => line.replace(/#.*/, '').trim()).filter((line) => line !== '')
 }
 
+/** Returns the versions that a requirements file pins, by package. `names` limits the result to these packages. */
+export async function readPins(
+  file: string | URL,
+  names?: readonly string[],
+): Promise<Record<string, string>> {
+  const pins = (await readRequirements(file)).map((line) => line.split('==') as [string, string])
+  return Object.fromEntries(pins.filter(([name]) => names?.includes(name) ?? true))
+}
+
 function hashRequirements(requirements: readonly string[]): string {
   return createHash('sha256')
     .update([...requirements, PYTHON].sort().join('\n'))
