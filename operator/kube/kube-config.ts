@@ -1,6 +1,6 @@
-// The package's index would add its WebSocket and tar clients to the bundles.
-import { KubeConfig } from '@kubernetes/client-node/dist/config.js'
+import type { KubeConfig } from '@kubernetes/client-node'
 import { getErrorMessage } from '#util/errors.ts'
+import { TlsKubeConfig } from './tls-kube-config.ts'
 
 /** What the client library makes up if it finds no kubeconfig. */
 const FALLBACK_SERVER = 'http://localhost:8080'
@@ -11,7 +11,7 @@ const NO_KUBECONFIG =
 
 /** Loads a kubeconfig file or, without one, the pod's service account. Throws if it cannot be read. */
 export function loadKubeConfig(file?: string): KubeConfig {
-  const config = new KubeConfig()
+  const config = new TlsKubeConfig()
   if (file) config.loadFromFile(file)
   else config.loadFromCluster()
   return config
@@ -19,7 +19,7 @@ export function loadKubeConfig(file?: string): KubeConfig {
 
 /** Uses kubectl's lookup order: KUBECONFIG, ~/.kube/config, then the pod's service account. */
 export function loadUserKubeConfig({ file, context }: { file?: string; context?: string }): KubeConfig {
-  const config = new KubeConfig()
+  const config = new TlsKubeConfig()
   try {
     if (file) config.loadFromFile(file)
     else config.loadFromDefault()
