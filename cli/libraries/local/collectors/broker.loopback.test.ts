@@ -22,3 +22,21 @@ it('disconnects a subscriber that has stopped reading, so that the others get al
   await expect.poll(() => received).toBe(500)
   expect(warnings).toEqual([expect.stringContaining('"frozen"')])
 }, 30_000)
+
+it('ends a session of MQTT 5 with its connection, so that nothing is queued for it', async () => {
+  const broker = await startBroker(0, () => undefined)
+  onTestFinished(() => broker.close())
+  const observer = await connectAsync(broker.url, { reconnectPeriod: 0 })
+  onTestFinished(() => void observer.end(true))
+  const topics: string[] = []
+  await observer.on('message', (topic) => topics.push(topic)).subscribeAsync('gone')
+  // A delayed will is published early only if its session ends.
+  const viewer = await connectAsync(broker.url, {
+    protocolVersion: 5,
+    reconnectPeriod: 0,
+    properties: { sessionExpiryInterval: 3600 },
+    will: { topic: 'gone', payload: 'viewer', properties: { willDelayInterval: 3600 } },
+  })
+  viewer.stream.destroy()
+  await expect.poll(() => topics).toEqual(['gone'])
+}, 30_000)

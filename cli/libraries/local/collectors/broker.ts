@@ -1,4 +1,4 @@
-// The embedded MQTT 3.1.1 broker. It listens only on 127.0.0.1 and queues nothing: a slow subscriber slows the
+// The embedded MQTT broker. It listens only on 127.0.0.1 and queues nothing: a slow subscriber slows the
 // publishers and the other subscribers, and a disconnected one misses messages.
 import { once } from 'node:events'
 import { createServer, type AddressInfo, type Socket } from 'node:net'
@@ -23,6 +23,7 @@ export async function startBroker(port: number, warn: (line: string) => void): P
     preConnect: (_client, packet, accept) => {
       // The queue of a persistent session has no limit, and each acknowledgment searches it.
       packet.clean = true
+      delete packet.properties?.sessionExpiryInterval
       accept(null, true)
     },
   })
