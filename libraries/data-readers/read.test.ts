@@ -342,6 +342,18 @@ describe('readTable', () => {
     expect(table.labels).toEqual(Float32Array.of(2, 4))
   })
 
+  it('reads a zstd file that begins with a skippable frame', async () => {
+    const skippable = Buffer.from('502a4d180400000011000000', 'hex')
+    const table = await read(Buffer.concat([skippable, zstdCompressSync('a,y\n1,2\n')]))
+    expect(table.labels).toEqual(Float32Array.of(2))
+  })
+
+  it('names the remedy for a zstd file whose window is too large', async () => {
+    // The frame declares a window of 2 GiB and has one empty block.
+    const { message } = await readError(Buffer.from('28b52ffd00a8010000', 'hex'))
+    expect(message).toContain('its zstd window is larger than 128 MiB; compress it without --long')
+  })
+
   it('rejects a truncated compressed file, and a zstd file that ends with other bytes', async () => {
     const text = `a,y\n${'1,2\n'.repeat(400)}`
     const error = await readError(gzipSync(text).subarray(0, -10), { name: 'cut.csv.gz' })

@@ -12,7 +12,8 @@ const CHUNK_BYTES = 256 * 1024
 const START_BYTES = 64
 
 const GZIP = '\u001F\u008B'
-const ZSTD = '(\u00B5/\u00FD'
+/** A data frame, or a skippable frame, which `pzstd` writes first. */
+const ZSTD = /^(?:\(\u00B5\/\u00FD|[P-_]\*M\cX)/
 
 /** Magic bytes of unsupported compressions. */
 const UNSUPPORTED_FORMATS: readonly (readonly [start: RegExp, name: string])[] = [
@@ -61,7 +62,7 @@ async function detectCompression(file: FileHandle): Promise<TextChunk['compressi
   const { buffer, bytesRead } = await file.read(Buffer.alloc(UNSUPPORTED_BYTES), 0, UNSUPPORTED_BYTES, 0)
   const start = buffer.toString('latin1', 0, bytesRead)
   if (start.startsWith(GZIP)) return 'gzip'
-  if (start.startsWith(ZSTD)) return 'zstd'
+  if (ZSTD.test(start)) return 'zstd'
   const advice = adviseByContent(buffer.subarray(0, bytesRead))
   if (advice) throw new UnreadableError(`it is ${advice}`)
   const other = UNSUPPORTED_FORMATS.find(([first]) => first.test(start))
@@ -117,8 +118,10 @@ async function* decompress(
   try {
     for await (const chunk of unpack) yield chunk as Buffer
   } catch (error) {
-    const isInContent = /^(?:Z|ERR_TRAILING_JUNK)/.test((error as NodeJS.ErrnoException).code ?? '')
-    throw isInContent ? new UnreadableError(fault) : error
+    const { code = '' } = error as NodeJS.ErrnoException
+    if (code === 'ZSTD_error_frameParameter_windowTooLarge')
+      throw new UnreadableError('its zstd window is larger than 128 MiB; compress it without --long')
+    throw /^(?:Z|ERR_TRAILING_JUNK)/.test(code) ? new UnreadableError(fault) : error
   }
 }
 
