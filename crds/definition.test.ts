@@ -105,7 +105,7 @@ describe.each(KINDS.map((kind) => ({ name: kind.kind, kind })))('$name', ({ kind
   })
 
   it('stays well below the 262,144 bytes that kubectl apply can keep in its annotation', () => {
-    // Go escapes these characters in JSON, and CEL rules are full of them.
+    // Count each <, > and & as six bytes, because Go escapes them in JSON. CEL rules contain many of them.
     const json = JSON.stringify(customResourceDefinition(kind)).replaceAll(/[<>&]/g, String.raw`\u0000`)
     expect(Buffer.byteLength(json)).toBeLessThan(230_000)
   })

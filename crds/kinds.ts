@@ -66,7 +66,7 @@ const coverage = (parent: string): PrinterColumn =>
     `${parent}.metricCoverage`,
     'Eligible nodes that METRIC covers, unless it covers all.',
   )
-/** It is the last column, also with `-o wide`, because its text has spaces. */
+/** This column comes last, even with `-o wide`, because its text contains spaces. */
 export const ATTENTION_COLUMN = 'Attention'
 const attention = column(
   ATTENTION_COLUMN,

@@ -1,4 +1,4 @@
-// YAML 1.1 requires a dot in a float, so PyYAML and Ansible read `1e-8` as text. Both versions read `1.0e-8` as a number.
+// Writes `1e-8` as `1.0e-8`. YAML 1.1 requires a dot in a float, so PyYAML and Ansible would read `1e-8` as a string.
 import type { ScalarTag, SchemaOptions } from 'yaml'
 
 const BARE_EXPONENT = /^-?\d+e/

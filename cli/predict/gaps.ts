@@ -10,7 +10,7 @@ import type { TracedRows } from './traced-source.ts'
 
 const MAX_LISTED = 10
 
-/** Call this after predicting: only then does `reasons` list the rows without a prediction, which must not count. */
+/** Call this after predicting. Rows without a prediction must not count, and `reasons` is incomplete until then. */
 export function describeGaps(
   { rows, features, featureColumns, arrays, numbers, trace }: TracedRows,
   order: Uint32Array | undefined,

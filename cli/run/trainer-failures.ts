@@ -120,7 +120,7 @@ function readTail({ log: path, exits }: TrainerRecord): string[] {
     const length = readSync(file, buffer, { position: end - buffer.length })
     return stripVTControlCharacters(buffer.toString('utf8', 0, length))
       .split('\n')
-      // A progress bar overwrites its line.
+      // Keep only the text after the last carriage return, because a progress bar overwrites its line.
       .map((line) => line.trimEnd().split('\r').at(-1) ?? '')
       .filter((line, index, lines) => line !== '' && line !== lines[index - 1])
       .slice(-TAIL.lines)

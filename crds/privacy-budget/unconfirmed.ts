@@ -6,7 +6,7 @@ import type { Account, Entry, PrivacyBudgetSpec } from './privacy-budget.ts'
 
 type Entries = Pick<Account, 'entries' | 'folded'>
 
-/** The patch must raise account.revision. Add this much, as campaigns may raise it too before the user applies it. */
+/** The patch must raise account.revision. It adds this margin, as campaigns may raise the revision in the meantime. */
 const REVISION_MARGIN = 1000
 
 /**

@@ -158,7 +158,7 @@ it(
     }
     expect(manifests.verifyManifest(envelope, [publicKey]).privacy).toEqual(seen)
     expect(statements.VersionPrivacy.parse(privacy)).toEqual(seen)
-    // Its commands show no guarantee for a summary that they cannot parse.
+    // The commands of 0.4.0 cannot parse this summary, so they show no guarantee.
     expect(statements.PrivacySummary.safeParse(summarizePrivacy(privacy)).success).toBe(false)
   },
 )

@@ -1,4 +1,4 @@
-// Tests `offlineSeconds` with a real edge controller and real pods. The controller's clock is an hour ahead of the hub's.
+// Tests `offlineSeconds` with real pods and a real edge controller, whose clock is an hour ahead of the hub's.
 import { afterEach, expect, it } from 'vitest'
 
 import { LateUpdates } from '#federation/wire/generated/tributary.ts'

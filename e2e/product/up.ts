@@ -24,7 +24,7 @@ const SHARED: ClusterChoice = { name: CLUSTER, topology: defaultTopology }
 
 const requestCpu = (cpu: string): object => ({ resources: { requests: { cpu } } })
 
-/** All nodes share this machine's processors. With their default requests, these pods starve beside training pods. */
+/** All nodes share this machine's CPUs. With the default requests, training pods would starve agents and collectors. */
 export const CPU_REQUESTS = {
   agent: { ...requestCpu('250m'), fetcher: requestCpu('100m') },
   collector: requestCpu('100m'),

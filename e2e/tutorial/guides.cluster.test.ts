@@ -64,7 +64,7 @@ async function follow(guide: string, isIncluded: (command: string) => boolean): 
         .replace(/\bNODE\b/, nodes[0] ?? '')
         .replace('NAMESPACE logs POD', 'default logs training')
         .replace('-n NAMESPACE', '-n doomed')
-        // No controller finishes the deletion here.
+        // Do not wait for the deletion, because this cluster has no controller to finish it.
         .replace('namespace NAMESPACE', 'namespace doomed --wait=false'),
     )
     expect(listMissingLines(shown, output), `${command}\n${output}`).toEqual([])

@@ -28,7 +28,7 @@ export function createDeletionCheck({
   const lists = new Map<string, { atMs: number; uids: Promise<readonly string[]> }>()
   return async ({ namespace, uid }, sinceMs) => {
     const nowMs = clock.now()
-    // The cached list may predate a new profile, which would then look deleted.
+    // Skip the check at first. The cached list may predate a new profile, which would then look deleted.
     if (!listProfiles || nowMs - sinceMs < LIST_MS) return false
     for (const [name, { atMs }] of lists) {
       if (nowMs - atMs < LIST_MS) break

@@ -1,4 +1,4 @@
-// Tests `offlineSeconds` at a real hub with a virtual clock. Of three nodes, two are the quorum, and c is the one that leaves.
+// Tests `offlineSeconds` at a real hub with a virtual clock. The quorum is two of three nodes, and node c leaves.
 import { afterEach, describe, expect, it } from 'vitest'
 import { CAMPAIGN, campaignPlan, tierNode } from '#federation/coordinator/testing/plans.ts'
 import {

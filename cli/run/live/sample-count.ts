@@ -25,7 +25,7 @@ const CAUSES: Readonly<Record<string, string>> = {
   beforeHeldOut: 'whose label reaches into the held-out period',
 }
 
-/** Stops early if the first rows are enough, because reading delays the broker and the hub in this process. */
+/** Reads only the first rows if they give `minSamples`, because reading delays this process's broker and hub. */
 export async function countUpTo(
   file: string,
   dataset: Candidate['dataset'],
@@ -40,7 +40,7 @@ export async function countUpTo(
   return describe(samples, skipped)
 }
 
-/** Events are rare, and samples that wait for their label into the held-out period are not trained on. */
+/** Counts samples that an event log labels. Events are rare, so the count is 0 until the training labels differ. */
 export async function countWithEvents(
   file: string,
   dataset: Candidate['dataset'],

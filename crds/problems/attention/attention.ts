@@ -52,8 +52,8 @@ export function summarizeCampaign(
   const matters = problems.flatMap((problem) => {
     const own = toMatters('FederatedRound', [problem], facts)
     if (!isCausedByNodes(problem)) return own
-    // A node that failed is always a possible cause. A node that is only offline or late may not even be in this round,
-    // so blame such a state only if the condition itself points to it.
+    // A failed node is always a possible cause. An offline or late node may not even be in this round, so it counts
+    // only if its reason matches that of the node named in the condition.
     const blamed = participants.find(({ node }) => node === problem.details?.node)
     const causes = nodes.filter((each) => isFailure(each) || each.reason === blamed?.reason)
     return own.map((matter) => nameCause(matter, causes))
@@ -100,7 +100,7 @@ export function summarizeModel(
   return formatAttention([...matters, ...listStepWaits(status, nowMs), ...nodes])
 }
 
-/** A rollback ends without its offline and held nodes, so name those that still have the rejected version. */
+/** Names the nodes that still have the rejected version. A rollback does not wait for offline or held nodes. */
 function nameLeftBehind(matter: Matter, { agents = [], rollout }: EdgeModelStatus): Matter {
   const left = agents.filter(({ version }) => version === rollout?.rejection?.version)
   if (left.length === 0) return matter

@@ -22,8 +22,8 @@ export interface Matter {
 const ORDER = ['Critical', 'Warning of nodes', 'Warning', 'Info', 'Info of nodes']
 
 /**
- * These reasons outrank all others. With HubUnreachable, the rest of the status is stale, and KeysChanged is its cause.
- * EditIgnored is news to a user who edits a failed campaign, while the failure itself is not.
+ * These reasons outrank all others. HubUnreachable means that the rest of the status is stale, and KeysChanged can be
+ * the cause of HubUnreachable. EditIgnored outranks a campaign's failure, which the editing user already knows about.
  */
 const FIRST = ['KeysChanged', 'HubUnreachable', 'EditIgnored']
 

@@ -35,16 +35,16 @@ export const isShortageReason = (reason: string): boolean =>
 export const getDetails = ({ details, message = '' }: Reported): ProblemDetails =>
   details ?? parseCampaignDetails(message)
 
-/** Whether the nodes' own problems explain this one. They do not if too few nodes match at all. */
+/** Whether problems of individual nodes explain the campaign's problem. False if too few nodes match the campaign. */
 export function isCausedByNodes(problem: Reported): boolean {
-  // These reasons are already the cause. In particular, nodes may be switched off outside the windows.
+  // Do not blame nodes that are excluded on purpose. For example, a node may be switched off outside training windows.
   if (isShortageReason(problem.reason)) return false
   const { matchingNodes, requiredUpdates = 0 } = getDetails(problem)
   if (matchingNodes !== undefined) return matchingNodes >= requiredUpdates
   return TOO_FEW_UPDATES.includes(problem.reason) && !hasQuorum(problem)
 }
 
-/** An attempt with enough updates fails only if the strategy cannot merge that number. */
+/** Whether the attempt received enough updates. If it failed anyway, the strategy could not merge that many updates. */
 export function hasQuorum(problem: Reported): boolean {
   const { receivedUpdates = 0, requiredUpdates = Infinity } = getDetails(problem)
   return receivedUpdates >= requiredUpdates

@@ -4,7 +4,7 @@ import type { ParticipantDetails } from '../details.ts'
 import { listNodeReasons, PARTICIPANT_ADVICE } from './reasons.ts'
 import { DESCRIBE_POD, needsPod, type NodeAdvice } from './row.ts'
 
-/** The length at which the operator cuts off the lists. */
+/** The maximum number of entries in a status's list of nodes. */
 export const MAX_LISTED = 50
 export const WEAK_REASONS = listNodeReasons('Weak')
 

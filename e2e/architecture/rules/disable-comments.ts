@@ -57,7 +57,7 @@ export const disableComments: Rule = {
       const directives = context.sourceCode
         .getAllComments()
         .flatMap(({ value, loc }) => parse(value, loc.start.line))
-      // Problems are reported at the start of the file, where only a comment about the first line can suppress them.
+      // Report on line 1, so that later disable comments cannot suppress the report. Use line 2 if line 1 is disabled.
       const isFirstDisabled = directives.some(({ kind, line }) => kind === 'disable-line' && line === 1)
       const loc = { line: isFirstDisabled ? 2 : 1, column: 0 }
       for (const { line, message } of [...directives.flatMap(checkText), ...checkRanges(directives)])

@@ -35,7 +35,7 @@ export function findFieldNames(rules: readonly string[]): ReadonlySet<string> {
   return extractHints(rules).words
 }
 
-/** `fc.sample` is asynchronous, but the arbitraries of objects are built from samples of their fields. */
+/** A synchronous replacement for `fc.sample`. Building an object's arbitrary requires samples of its fields. */
 function draw<Value>(arbitrary: fc.Arbitrary<Value>): Value[] {
   const random = new fc.Random(xorshift128plus(SEED))
   return Array.from({ length: SAMPLES }, () => arbitrary.generate(random, BIAS).value)

@@ -33,7 +33,7 @@ async def exchange(server: ModbusTcpServer, unit: int, words: list[int] | None) 
     readable[unit] = words is not None
     await server.async_setValues(unit, WRITE_REGISTERS, 0, words or [0, 0])
     [coil] = await server.async_getValues(unit, READ_COILS, 0)
-    # This function code selects the same registers, and never fails.
+    # Read with WRITE_REGISTERS, which selects the same registers. `check` may reject READ_HOLDING_REGISTERS.
     return [int(coil), *await server.async_getValues(unit, WRITE_REGISTERS, 2)]
 
 

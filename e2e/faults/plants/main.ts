@@ -34,7 +34,7 @@ const TIMEOUT_MS = 300_000
 const atMost = (name: string, value: number, unit: string, others = {}): Row =>
   row({ name, value, goal: 0, direction: 'atMost', unit, ...others })
 const isCommanded = ({ commands }: PumpReading): boolean => commands.length > 0
-/** Returns when the trained version took over: at the first `fails` command. The untrained one only says `ok`. */
+/** Returns the time of the first `fails` command. It marks the switch, as the untrained version predicts only `ok`. */
 const findSwitchMs = ({ readings }: PlantSite): number =>
   readings.find(({ commands }) => commands.includes('fails'))?.timeMs ?? NaN
 

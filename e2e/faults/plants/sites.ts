@@ -36,7 +36,7 @@ export interface ChartSite extends PlantSite {
   /** Upgrades the chart to mount the work order log from a hostPath instead of a claim. This replaces the pod. */
   readonly upgrade: () => Promise<void>
   readonly restart: () => Promise<void>
-  /** Drops the pod's packets to the hub. Its broker stays in reach. */
+  /** Drops the pod's packets to the hub. The pod can still reach its broker. */
   readonly setCut: (isCut: boolean) => Promise<unknown>
 }
 

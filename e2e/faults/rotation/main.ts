@@ -210,7 +210,7 @@ async function listContainers(cluster: Cluster): Promise<string[]> {
     )
     .map(({ metadata, spec, status }) => {
       const { restartCount, lastState } = status?.containerStatuses?.[0] ?? {}
-      // The cut node sits out several rounds, so the operator may replace its training pod as idle when it returns.
+      // Ignore the UID of the cut node's training pod. It is idle for several rounds, so the operator may replace it.
       const mayBeIdle = spec?.nodeName === CUT && metadata.labels?.[LABELS.component] === COMPONENTS.training
       return `${metadata.name} ${mayBeIdle ? '' : metadata.uid} ${restartCount} ${JSON.stringify(lastState)}`
     })

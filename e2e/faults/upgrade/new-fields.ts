@@ -1,5 +1,5 @@
-// The newest fields that the round trip uses: `completion.offlineSeconds` of the working version, and a filtered data
-// set and trees, which came with 0.5.0.
+// The newest fields that the upgrade test uses. `completion.offlineSeconds` is not released yet. Data set filters and
+// trees came with 0.5.0.
 import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -15,7 +15,7 @@ export const TREES = { namespace: 'upgrade', name: 'trees' }
 /** What `tributary rollback-check` must list for the last release. */
 export const EXPECTED_OBSTACLES: readonly string[] = ['FederatedRound trees spec.completion.offlineSeconds']
 
-/** A release that lacks all these fields. The round trip only checks it, and does not return to it. */
+/** A release that lacks all these fields. The test runs `rollback-check` for it, but does not roll back to it. */
 export const OLDER_VERSION = '0.4.0'
 export const EXPECTED_OLDER_OBSTACLES = [
   ...EXPECTED_OBSTACLES,

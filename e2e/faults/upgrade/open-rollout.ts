@@ -39,7 +39,7 @@ export async function openRollout(cluster: Cluster): Promise<RolloutSnapshot> {
   })
 }
 
-/** Throws while the status names no canary, as before the hub has seen its agent. */
+/** Throws if the status names no canary, for example because the hub has not seen the canary's agent yet. */
 async function takeSnapshot(cluster: Cluster): Promise<RolloutSnapshot> {
   const model = await getModel(cluster, STAGED)
   const { stableVersion, candidateVersion, step, stepNodes = [] } = model?.status?.rollout ?? {}
@@ -50,7 +50,7 @@ async function takeSnapshot(cluster: Cluster): Promise<RolloutSnapshot> {
   return { status, served: await servedVersions(cluster, STAGED) }
 }
 
-/** Returns the rollout's state if it is no longer `before`. */
+/** Returns the rollout's state if it differs from `before`, and otherwise an empty list. */
 export async function findRolloutChanges(cluster: Cluster, before: RolloutSnapshot): Promise<string[]> {
   const now = await waitFor({ what: 'the state of the rollout', timeoutMs: TIMEOUT_MS }, () =>
     takeSnapshot(cluster),
@@ -58,7 +58,7 @@ export async function findRolloutChanges(cluster: Cluster, before: RolloutSnapsh
   return isDeepStrictEqual(now, before) ? [] : [JSON.stringify(now)]
 }
 
-/** Throws unless all nodes then serve `version`. */
+/** Promotes or undoes the rollout, and waits until all nodes serve `version`. */
 export async function steerRollout(
   cluster: Cluster,
   action: 'promote' | 'undo',

@@ -23,7 +23,7 @@ export interface TrainerImage {
 
 export const TEST_TRAINER: TrainerImage = { tag: 'dev', pip: [], files: [] }
 
-/** The venv's wheels and bytecode fit only the minor version in .python-version. */
+/** Must have the minor version in .python-version, because the venv's wheels and bytecode work only with that one. */
 const INTERPRETER = 'python==3.14.8'
 /** The interpreter, its standard library and the libraries that they link against, relative to conda's prefix. */
 const INTERPRETER_FILES = [
@@ -106,7 +106,7 @@ async function copyInterpreter(target: string): Promise<void> {
   const options = { recursive: true, verbatimSymlinks: true, filter: isNeeded }
   for await (const file of glob(INTERPRETER_FILES, { cwd }))
     await cp(path.join(cwd, file), path.join(target, file), options)
-  // Debug information is most of their size.
+  // Strip the binaries, because debug information is most of their size.
   const binaries = await Array.fromAsync(glob([`bin/${PYTHON}`, 'lib/*/lib-dynload/*.so'], { cwd: target }))
   await run('strip', binaries, { cwd: target })
 }

@@ -33,8 +33,8 @@ export function judgeQuality(
 }
 
 /**
- * Checks both Status and StatusCode, whichever the user has configured. Senders omit the field for good values, so with
- * the wrong name, bad values would go unnoticed.
+ * Checks both Status and StatusCode, even though the user configures only one. Senders omit the field for good values,
+ * so checking only the wrong name would make every value look good.
  */
 function findBadStatus(content: unknown, valuePath: string): unknown {
   const [, parent = ''] = UA_VALUE.exec(valuePath) ?? []

@@ -48,7 +48,7 @@ export function findClassOutput(
   const { classes = [], threshold, steps = 1 } = data
   return outputs
     .map((output) => splitSteps(output, data))
-    // A forecast's output that stays unsplit has no row for each step.
+    // For a forecast, skip the outputs that `splitSteps` could not split into one row per step.
     .filter((split, index) => steps === 1 || split !== outputs[index])
     .find(({ type, shape }) => {
       const [, width = 1, ...others] = shape

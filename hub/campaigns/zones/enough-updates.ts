@@ -31,7 +31,7 @@ export function checkEnough(campaign: Campaign, nowMs: number): void {
   const unmergeable = campaign.strategy.precondition(accepted.size) !== undefined
   const delivered = { ...facts, accepted, unmergeable }
   if (decideRound(delivered, nowMs).act !== 'commit') return
-  // Notify the zones only to cut short a wait for a slow or offline node. Once all nodes finish, they deliver anyway.
+  // Notify the zones only to end a wait for a slow or offline node. A zone delivers anyway once all its nodes finish.
   if (!cutsOff(round) && !listPending(delivered).some((node) => isOffline(facts, node, nowMs))) return
   attemptsWithEnough.add(round.attempt)
   campaign.changed()

@@ -63,7 +63,7 @@ export function getChangedFile(model: Model): ChangedFile | undefined {
   const { sourceId, current, firstDigest } = model.checkedFile ?? {}
   if (!sourceId || !current?.digest || sourceId !== getPlannedSourceId(model.plan)) return undefined
   const read = findReadFile(model, sourceId)
-  // Older releases did not always record the file's digest. Then compare with the digest at the first check.
+  // Older releases did not always record the file's digest. If it is missing, use the digest from the first check.
   if (!read || current.digest === (read.digest ?? firstDigest)) return undefined
   // Report nothing if the user has already published the edited file by pushing it as a newer version.
   const version = findVersionWithFile(model, current.digest)

@@ -21,7 +21,7 @@ export function findAlarms(confusion: Explanation['confusion'] = []): Alarms | u
   }
 }
 
-/** Uses the counts from held-out samples if there are any. With `spec.privacy` there are none, so uses the test set. */
+/** Prefers the counts from held-out samples. Falls back to the test set, for example if `spec.privacy` is set. */
 export function describeAlarms(verdict: ShownVerdict): string[] {
   const { alarms: own, explanation, scoredOn, seeds, weights } = verdict
   const counts = own ?? findAlarms(explanation?.confusion)

@@ -45,7 +45,7 @@ const COMPARISONS = {
 export const formatBaselineType = (type: string): string =>
   Object.hasOwn(BASELINES, type) ? (BASELINES[type] ?? type) : type
 
-/** Only nodes that train alone report their training labels. A campaign's own baseline uses the scored ones. */
+/** The baseline comes from the training labels if the nodes also trained alone, and else from the scored labels. */
 export function describeBaseline({ baselineType = '', notCompared }: ShownVerdict): string {
   const origin = notCompared ? ' of the scored samples' : ' in training'
   return (
@@ -70,7 +70,7 @@ function describeResult(verdict: ShownVerdict, reason: NotCompared): string {
     `The model has ${verdict.metric} ${formatResult(verdict, federated)}`,
     verdict.coverage,
   )
-  // A baseline that knows the scored labels can beat a useful model, for example if the labels have a trend.
+  // Report a shortfall only against NoChange. Other baselines know the scored labels, so they can beat a useful model.
   const shortfall =
     verdict.baselineType === 'NoChange' ? describeShortfall(verdict, verdict.overall) : undefined
   const against =

@@ -6,11 +6,11 @@ export type Effect = 'Helped' | 'Hurt' | 'Noise' | 'Unknown'
 
 export const hasOwnScores = ({ nodes }: ShownVerdict): boolean => nodes.some(({ own }) => own)
 
-/** Scores on a test set do not show the effect on a node, so none is claimed. */
+/** Whether the nodes have only test set scores. These cannot show whether federating helped a particular node. */
 export const lacksOwnScores = (verdict: ShownVerdict): boolean =>
   verdict.scoredOn === 'TestSet' && !hasOwnScores(verdict)
 
-/** A specialized node would seem to gain on a test set, whose other cases it never meets. */
+/** Prefers scores on each node's own data. On a test set, a node may seem to gain from cases that it never sees. */
 export function listNodeRows(verdict: ShownVerdict): NodeScores[] {
   return hasOwnScores(verdict) ? verdict.nodes.map(({ name, own }) => ({ name, ...own })) : verdict.nodes
 }
@@ -23,7 +23,7 @@ export function findEffect(difference: Difference | undefined, { better }: Shown
   return value > 0 === (better === 'Higher') ? 'Helped' : 'Hurt'
 }
 
-/** Doubtful nodes are worse off, but have too few samples for an interval. Small sites often are both. */
+/** Groups the nodes by effect. A doubtful node scores worse than alone, but has too few samples for an interval. */
 export function sortNodes(verdict: ShownVerdict): Record<'helped' | 'hurt' | 'doubtful', string[]> {
   const rows = lacksOwnScores(verdict) ? [] : listNodeRows(verdict)
   const list = (effect: Effect, from = rows): string[] =>

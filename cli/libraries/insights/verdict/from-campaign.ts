@@ -54,9 +54,9 @@ export function summarizeContext(
 }
 
 /**
- * Describes the held-out samples, so that the verdict can say which data the model never trained on. That would be
- * wrong for an automatic retraining, which trains on the newest samples too. So returns undefined for a retraining, and
- * for a deleted campaign, which may have been one.
+ * Describes the held-out samples, so that the verdict can say which data the model never trained on. Returns undefined
+ * for an automatic retraining, which trains on the newest samples too. Also returns undefined for a deleted campaign,
+ * because it may have been a retraining.
  */
 function summarizeSplit({ campaign }: CampaignSource): FederationVerdict['heldOut'] {
   if (campaign?.status?.phase !== 'Completed') return undefined

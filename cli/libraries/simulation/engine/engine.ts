@@ -54,7 +54,7 @@ export interface RunPlan {
   readonly modelBytes?: Uint8Array
   /** Whether an earlier campaign trained `modelBytes`. If so, its inputs are already scaled, so no survey runs. */
   readonly isTrained?: boolean
-  /** The pool evaluates the test set. It is needed here to rate anomaly scores and to handle a mismatch. */
+  /** Used to rate anomaly scores, and to warn if an optional test set does not fit the model. `pool` evaluates it. */
   readonly test?: TestSet | undefined
   readonly campaign: Pick<CampaignFolder, 'profiles' | 'nodes'>
   readonly seed: number

@@ -156,7 +156,7 @@ export class Signs {
   }
 }
 
-/** Returns the sorted values without missing ones. A typed array's `from` and `filter` are several times slower. */
+/** Returns the sorted values, except NaN. Uses a loop, as a typed array's `from` and `filter` are much slower. */
 function sortValues(rows: Uint32Array, get: Column['get']): Float32Array {
   const values = new Float32Array(rows.length)
   let count = 0

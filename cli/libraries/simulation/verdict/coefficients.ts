@@ -77,7 +77,7 @@ export async function findCoefficients(
   }
 }
 
-/** Undoes the shift that class weights cause in the intercepts. A binary model may have just one, for class 1. */
+/** Undoes the shift that class weights cause in the intercepts. If there is only one intercept, it is class 1's. */
 function removeClassWeights(intercepts: readonly number[], weights: readonly number[] = []): number[] {
   const [first = 1, second = 1] = weights
   const factors = intercepts.length === 1 ? [second / first] : weights

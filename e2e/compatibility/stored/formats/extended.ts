@@ -75,7 +75,7 @@ export function describeHeldOut(name: string): Format {
     write: async (load, folder) => {
       await hasChanged(load, folder, 'first')
     },
-    // The other digest comes first, because a reader that misses the file would store it as the first one.
+    // Check 'other' before 'first'. In the opposite order, the test would pass even if the file could not be read.
     read: async (load, folder) => ({
       other: await hasChanged(load, folder, 'other'),
       same: await hasChanged(load, folder, 'first'),

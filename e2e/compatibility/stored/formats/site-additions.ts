@@ -152,7 +152,7 @@ function buildVisits(): string {
   return `patient,dose,ward\n${rows.join('')}`
 }
 
-/** Reads the campaigns, and sets whom each protects. `pid` is the file's name for the renamed column `patient`. */
+/** Reads the campaigns and sets each one's privacy unit. The policy renames the file's column `pid` to `patient`. */
 async function readWithUnits(load: Load, folder: string) {
   const proposals = await readProposals(load, folder)
   return proposals.map((proposal) => ({ ...proposal, unit: proposal.rows?.groupBy ? ['pid'] : [] }))

@@ -153,7 +153,7 @@ export const TREE_FORMATS: Formats = {
       await growTrees(load, folder, NUMBER)
       await publishTrees(getParts(folder), writeTo(load, join(folder, 'trees.onnx')))
     },
-    // An import must leave this file unchanged. It would add input scaling if it missed the TREES_KEY metadata.
+    // An import must leave this file unchanged. An import that overlooks the TREES_KEY metadata adds input scaling.
     read: async (load, folder) => {
       const { readMetadata, TREES_KEY } = await load<typeof Metadata>(
         'libraries/training/onnx/proto/metadata.ts',
