@@ -120,7 +120,7 @@ export default defineConfig({
       },
     },
     {
-      // These files pass `once` an emitter that the types do not declare as an instance of the class, such as `process`.
+      // These files call `once` on emitters such as `process`, whose types do not declare them as class instances.
       files: [
         'cli/dashboard/{dashboard,folder}.ts',
         'e2e/demo/city/main.ts',

@@ -30,7 +30,7 @@ const COMMON = {
   // Node.js loads the sources itself. Vite's runner slows every call across modules, and bypasses the compile cache.
   experimental: { viteModuleRunner: false, nodeLoader: false },
   exclude: EXCLUDED,
-  // A spy on a server that several tests share must keep the calls of all of them.
+  // Do not clear mocks between tests, because a spy on a shared server must keep the calls of all tests.
   clearMocks: false,
   pool: createPool(),
   setupFiles: SETUP,

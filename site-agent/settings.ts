@@ -10,7 +10,7 @@ import type { SiteProfile } from './collection/profile.ts'
 import { type SitePolicy, readPolicy, toPolicy } from './policy.ts'
 import type { SitePaths } from './state.ts'
 
-/** The stored fallback. It omits the policy's rules for campaigns, because none runs while the policy is invalid. */
+/** The stored fallback. It omits the rules for campaigns, because no campaign runs while the policy is invalid. */
 const KeptSettings = z.object({
   formatVersion,
   profile: z.string(),

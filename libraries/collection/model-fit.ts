@@ -43,7 +43,7 @@ export function findMismatch(use: ModelUse, model: ModelFacts, spec: Sources): s
   )
 }
 
-/** Describes the first class that the actuator switches on but the model never predicts. */
+/** Describes the first class in the actuator's `switchOn` or `switchOff` that the model does not have. */
 export function findClassProblem(
   actuator: Pick<Actuator, 'model' | 'switchOn' | 'switchOff'>,
   { classes }: ModelFacts,
@@ -61,7 +61,7 @@ export function findClassProblem(
   return undefined
 }
 
-/** A camera needs a model with an image input, and any other sensor a model with columns. None delivers both. */
+/** Checks that the sensor delivers all inputs of the model. Cameras deliver only images, other sensors only columns. */
 export function findInputKindProblem(
   use: Pick<Actuator, 'model'>,
   { takes }: ModelFacts,

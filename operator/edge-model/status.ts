@@ -192,9 +192,8 @@ function recoveryEvents(before: EdgeModelStatus | undefined, { history }: EdgeMo
 }
 
 /**
- * Returns the latest version's metric. It stays blank if a refit trained that version, because a refit holds out too
- * few samples for a score. It must stay blank after the refit's campaign is deleted, so the previous status is checked
- * too.
+ * Returns the latest version's metric, or nothing if a refit trained that version: a refit holds out too few samples.
+ * Once blank in the status, a version's metric stays blank, because the refit's campaign may have been deleted.
  */
 function buildMetricStatus(
   { refits = [], model: { status } }: Observation,

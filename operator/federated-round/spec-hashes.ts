@@ -9,7 +9,7 @@ import { toSortedJson } from '#util/sorted-json.ts'
 
 const hashValue = (value: unknown): string => hash('sha256', toSortedJson(value)).slice(0, 8)
 
-/** Hashes each top-level field of the spec. Skips `suspend`, because a restore from a backup sets it by itself. */
+/** Hashes each top-level field of the spec except `suspend`, because a backup restores ended campaigns as suspended. */
 export const hashFields = memoize((spec: FederatedRoundSpec): Record<string, string> => {
   const fields = Object.entries<unknown>(spec).filter(
     ([name, value]) => name !== 'suspend' && value !== undefined,

@@ -3,14 +3,14 @@ import type { Agent, RequestOptions } from 'node:https'
 import { isIP } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { checkServerIdentity, type ConnectionOptions } from 'node:tls'
-// The package's index would add its WebSocket and tar clients to the bundles.
+// Import this file directly, because the package's index would add its WebSocket and tar clients to the bundles.
 import { KubeConfig } from '@kubernetes/client-node/dist/config.js'
 
-/** A request cannot close a socket that it has not been given, so the handshake needs its own timeout. */
+/** The handshake needs its own timeout, because the request does not have the socket yet and so cannot close it. */
 const HANDSHAKE_SECONDS = 30
 
 export class TlsKubeConfig extends KubeConfig {
-  /** The library caches its agents. */
+  /** The agents that `delayUntilHandshake` has already patched. The library reuses its agents. */
   readonly #delayed = new WeakSet<Agent>()
 
   override async applyToHTTPSOptions(options: RequestOptions): Promise<void> {
@@ -37,8 +37,8 @@ function toAddressCheck(address: string): ConnectionOptions {
 }
 
 /**
- * Node.js fails a request whose socket has unread bytes. The library's proxy agents pass on a socket during its
- * handshake, when the server's reply may be waiting.
+ * Makes a proxy agent hold back each socket until its TLS handshake is complete. During the handshake, the socket may
+ * have unread bytes from the server, and Node.js fails a request that gets such a socket.
  */
 function delayUntilHandshake(agent: Agent): void {
   const create = agent.createConnection.bind(agent)

@@ -69,7 +69,7 @@ async function deletePods({ client, log }: OrphanContext, { namespace, uid }: Or
   }
 }
 
-/** Tells the hub that an EdgeModel is gone. The hub keeps its data for a restore, except for `helm test`'s model. */
+/** Notifies the hub that an EdgeModel is gone. Except for `helm test`, the hub keeps the model's data for a restore. */
 async function reportModel({ client, hub }: OrphanContext, { namespace, name, uid }: Orphan): Promise<void> {
   const found = await client.get(edgeModels, { namespace, name })
   if (found?.metadata.uid === uid) return

@@ -51,8 +51,8 @@ export function listAssignments(
   return {
     assignments: running.flatMap((campaign) => assign(sources, campaign, node) ?? []),
     running: running.map(({ uid }) => uid),
-    // Only a site with a collector needs the list of models. Also send it until the site has reported whether it has a
-    // collector, because a collector would conclude from an empty list that its models were deleted.
+    // Send the models to a site that has a collector, or that has not reported yet and so may have one. A collector
+    // would conclude from an empty list that its models were deleted.
     models: site.status?.version === undefined || site.status.collects ? listModels(sources, node) : [],
   }
 }

@@ -160,7 +160,7 @@ async function correctCharge(context: Context): Promise<void> {
   const [, ...args] = execFileSync('sh', ['-fc', `printf '%s\\n' ${command}`], { encoding: 'utf8' })
     .trim()
     .split('\n')
-  // The API server must reject a patch that was built before `knownSpent` changed, as it can in a restore.
+  // A restore can change `knownSpent`. The API server must reject a patch that was built before such a change.
   for (const knownSpent of [0, undefined]) {
     const entries = budget.account!.entries.map((entry) => ({ ...entry, knownSpent }))
     const stale = `--patch=${buildCorrection({ ...budget.account!, entries })}`

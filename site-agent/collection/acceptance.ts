@@ -137,8 +137,8 @@ async function applyDecisions(
 }
 
 /**
- * Updates the stored `facts` once the agent serves the newly accepted version. Any earlier, the facts of a trained
- * version 2 would be applied to the untrained version 1, which could then drive actuators.
+ * Updates the stored `facts` once the agent serves the newly accepted version. An earlier update could apply the facts
+ * of a trained version 2 to the untrained version 1, which could then drive actuators.
  */
 function followAgent(
   record: AcceptanceRecord,

@@ -50,7 +50,7 @@ export function listCollectorProblems({ sensors, actuators }: CollectorReport): 
           'no device has sent readings recently; check that the devices use the topics or nodes of the profile',
         ]
       : []),
-    // NOT_ADMITTED means that the model may not drive the actuator. The site reports that sooner, and with the reason.
+    // Skip NOT_ADMITTED (the model may not drive the actuator), because the site already reports it with the reason.
     ...actuators.flatMap((each) => (each.problemReason === NOT_ADMITTED ? [] : describe('actuator', each))),
   ]
 }

@@ -40,7 +40,7 @@ export function parseProfile(bytes: Uint8Array, context: ProfileContext): SitePr
   if (unsupported.length > 0) throw new Error(unsupported.join('; '))
   const { actuators = [] } = spec
   const profile = { name, namespace: actuators.length > 0 ? findNamespace(given, context) : '', spec }
-  // Pass '' to skip the size limit. It exists for pods, which get their configuration in an environment variable.
+  // Pass '' to skip the size limit. Only pods need that limit, as their configuration is in an environment variable.
   const invalid = findConfigError(profile, '')
   if (invalid) throw new Error(invalid)
   return {
@@ -126,7 +126,7 @@ function toSensorData(
   }
 }
 
-/** Warns that a site ignores the profile's selector. The schema requires one, so an empty one gets no warning. */
+/** Warns that a site ignores the profile's selector. An empty selector is fine, as the schema requires the field. */
 function describeSelection({ nodeSelector, includeSites }: DeviceProfileSpec): string[] {
   return Object.keys(nodeSelector).length > 0 || includeSites !== undefined
     ? [

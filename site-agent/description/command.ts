@@ -18,7 +18,7 @@ const PREFACE = `# Nothing has been sent. Read this file, delete the columns and
 # many lie on each side of a percentile. Where \`groups\` is set, the floor counts groups. Rarer values may exist even
 # if the shares add up to 1. Without \`groups\`, one person with many rows can make a value look common.
 `
-/** Printed even if no value was withheld. Printing it only when one was would reveal that someone has a rare value. */
+/** Printed even if no value was withheld. Otherwise this note would reveal that someone has a rare value. */
 const CAUTIOUS = `# Nobody has said who the person is, so the floor also counts the values of every column that repeats. Even common
 # values may therefore be absent, and a \`groupBy\` is only a guess from a name. With --group, the owner can describe more.
 `

@@ -1,4 +1,4 @@
-// Detects a first line that is data and not a header. A description shows column names, so it would leak that row.
+// Detects a first line that is a data row, not a header. A description would leak that row as the column names.
 import { listColumns, readLines, type ReadOptions } from '#data-readers/cells/read-cells.ts'
 import type { Cells, ColumnTable } from '#data-readers/cells/table.ts'
 import { MismatchError } from '#data-readers/table/errors.ts'
@@ -8,7 +8,7 @@ import { sum } from '#util/sum.ts'
 import type { ColumnDescription } from './format.ts'
 import { TIME } from './summarize.ts'
 
-/** A number, with or without a unit, or a cell that stands for none. */
+/** Matches a number, with or without a unit, or a marker of a missing value. */
 const LIKE_CELL = /^[-+<>≤≥]?\s?\d[\d.,/]*\s?[^\d\s_]{0,4}$|^(?:n\/?a|nan|null|[-?.]+)$/i
 /**
  * A first cell such as "sex" above many "f" and "m" suggests a header, but could also be one person's rare value. So at
@@ -18,7 +18,7 @@ const MIN_REPEATING = 3
 const NO_HEADER =
   "its first line looks like a row or a title, which must not be passed on. In the policy, list the names in the header as the data set's columns, or name the columns of a file without a header in csv.header"
 
-/** Returns whether the names come from a line of the file. In a header, only the index of pandas has no name. */
+/** Returns whether the names come from a line of the file. The first name may be empty, as for a pandas index. */
 export async function checkHeader(path: string, options: ReadOptions): Promise<boolean> {
   const { columns, line } = await listColumns(path, options).catch((error: unknown) => {
     throw (error as Error).cause instanceof MismatchError ? new Error(NO_HEADER) : error
@@ -26,7 +26,7 @@ export async function checkHeader(path: string, options: ReadOptions): Promise<b
   const hasHeader = line !== undefined && !options.csv?.header
   const unnamed = columns.flatMap(({ name }, at) => (name === '' && at > 0 ? at : []))
   if (!hasHeader || options.label !== undefined || unnamed.length === 0) return hasHeader
-  // A delimiter at the end of each line only adds an empty column.
+  // Allow an unnamed column if it is empty, because a delimiter at the end of each line creates one.
   const below = await readLines(path, options, { first: line + 1, columns: columns.length })
   if (below.some((cells) => unnamed.some((at) => cells[at]))) throw new Error(NO_HEADER)
   return true

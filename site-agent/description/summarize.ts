@@ -1,8 +1,8 @@
 /*
- * Summarizes a column. Pure. The floor is the minimum count that protects rare values. If it is N rows, or N groups:
- * - A value is named only if N have it.
- * - A quantile is rounded until N round to it, and N lie on each side of the rounded number.
- * - Shares have one digit. If fewer than N have another value, the shares ignore them and nothing says that they exist.
+ * Summarizes a column. Pure. A minimum count (the floor) of N protects rare values. It counts rows, or groups if given:
+ * - A value is listed only if at least N rows have it.
+ * - A quantile is rounded until N rows round to the same number. N rows must also lie on each side of that number.
+ * - Shares have one significant digit. If fewer than N rows have unlisted values, the shares ignore those rows.
  */
 import { isNamedLikeSubject, toPlain } from '#data-readers/cells/names.ts'
 import { type Cells, listSteps } from '#data-readers/cells/table.ts'

@@ -113,7 +113,7 @@ function findOtherName(policy: DatasetPolicy, center: Settings, group: readonly 
   )
 }
 
-/** Refuses any use of the person's column but `groupBy`. As an input or a label, it could single out a person. */
+/** Allows the person's column only in `groupBy`. As an input or a label, the column could single out a person. */
 function findUseOfPerson({ person }: DatasetPolicy, center: Settings): string | undefined {
   if (!person) return undefined
   const use = listColumnUses(center).find(

@@ -115,7 +115,7 @@ function isForgotten({ spec }: Context, version: number, node: FleetNode, risk: 
   // A pause withdraws the version only from nodes that have not received it yet. The others stay canaries, because the
   // version may have just crashed them although they still look connected.
   if (node.isConnected) return node.isHeld || (spec.paused && node.receivedVersion !== version)
-  // A node that went silent before we sent the version never got it. A hub restart loses the time of sending, so the
-  // node then stays a canary.
+  // A node that went silent before we sent the version never got it, so forget the node. After a hub restart,
+  // `notifiedMs` is unknown and we cannot tell which came first, so the node stays a canary.
   return risk === undefined && node.lastReportMs < (node.notifiedMs ?? 0)
 }

@@ -51,13 +51,13 @@ export function planIdle(input: PlannerInput, progress: Progress): Plan {
   return { ...base, reason: getIdleReason(behind, stable, isServed), message: count }
 }
 
-/** Whether the rollback is in progress. Offline and held nodes delay its end only while no node has rolled back. */
+/** Whether the rollback is in progress. It waits for offline and held nodes only until one node has rolled back. */
 function isRollingBack(
   { nodes, nowMs }: PlannerInput,
   stranded: readonly FleetNode[],
   { stable, sinceMs }: { stable: number; sinceMs: number },
 ): boolean {
-  // After a hub restart, all nodes are reconnecting. That must not turn an old RolledBack into RollingBack again.
+  // Wait for reconnecting nodes only if the rollback is recent. Otherwise a hub restart would reopen an old rollback.
   const isRecent = nowMs - sinceMs < RECONNECT_GRACE_MS
   if (stranded.some((node) => !node.isHeld && (node.isConnected || (node.isExpected && isRecent))))
     return true

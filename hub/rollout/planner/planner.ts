@@ -155,7 +155,7 @@ function observeStep(input: PlannerInput, entered: Candidate, nodes: readonly Fl
     const members = selected.filter(({ isHeld }) => !isHeld)
     const held = selected.filter(({ isHeld }) => isHeld)
     const connected = members.filter(({ isConnected }) => isConnected)
-    // Include nodes that run only a shadow trial, so that a bad version is caught before any client sees it.
+    // Gates also measure nodes that run only a shadow trial, so that a bad version is caught before a client sees it.
     const measured = candidate.isRetry ? connected.filter(({ wasNotified }) => wasNotified) : connected
     const gates = spec.gates.map((gate) => ({
       gate,

@@ -121,7 +121,7 @@ export function listDisplaced(progress: Progress, stable: number): number[] | un
   return above.length > 0 ? above.slice(-MAX_PREVIOUS) : undefined
 }
 
-/** Forgets the displaced versions once another rollout starts, so that they do not roll out again if it fails. */
+/** Forgets the displaced versions once another rollout starts, so that its failure does not bring them back. */
 export function dropDisplaced(progress: Progress): Progress {
   const { candidate, displaced } = progress
   if (!candidate || !displaced) return progress

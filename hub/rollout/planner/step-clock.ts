@@ -14,7 +14,7 @@ type Context = Pick<PlannerInput, 'spec' | 'nowMs' | 'startedMs'>
 const CHECKPOINTS = 10
 const MIN_CHECKPOINT_MS = 60_000
 /**
- * Soaking does not count toward the deadline, up to twice the soak time: for the canaries and for their replacements.
+ * Two soak times do not count toward the deadline: one for the canaries, and one for their replacements.
  * Without a limit, agents that keep restarting would restart the soak forever, and no stall would be reported.
  */
 const FREE_SOAKS = 2
@@ -35,7 +35,7 @@ export function applyDeadline(
   return { ...wait, clock, reason: 'ProgressDeadlineExceeded', message }
 }
 
-/** `leftMs` is the time until the deadline. `freeMs` is how much more soaking will not count toward it. */
+/** `leftMs` is the time until the deadline. `freeMs` is the soak time that is still exempt from the deadline. */
 function advanceClock(
   { spec, nowMs, startedMs = 0 }: Context,
   candidate: Candidate,

@@ -210,7 +210,7 @@ export class RandomHistory implements World {
   #restartHub(downSeconds: number): void {
     this.#hub.nowMs += downSeconds * 1000
     this.#hub.restart()
-    // After a restart, the hub may not know that a version reached the node that it killed, and may replace that node.
+    // Clear the blame for losses that the hub has not noticed yet. The restarted hub may replace such a node.
     for (const node of this.nodes) if (node.isConnected) node.killedBy = undefined
     this.uptime.currentMs = 0
     this.calmMs = 0

@@ -24,7 +24,7 @@ const PLAN = validateModelPlan(
   }),
 )
 
-/** Simulates a hub restart. Like agents.json, it keeps only the last report that changed each agent's state. */
+/** Simulates a hub restart. As in agents.json, only each agent's last report that changed its state survives. */
 class RestartableAgents extends AgentStates {
   readonly #saved = new Map<string, AgentView['record']>()
   #unseen = new Set<string>()

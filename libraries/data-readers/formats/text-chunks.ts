@@ -12,7 +12,7 @@ const CHUNK_BYTES = 256 * 1024
 const START_BYTES = 64
 
 const GZIP = '\u001F\u008B'
-/** A data frame, or a skippable frame, which `pzstd` writes first. */
+/** Matches the start of a zstd data frame or skippable frame. Files from `pzstd` begin with a skippable frame. */
 const ZSTD = /^(?:\(\u00B5\/\u00FD|[P-_]\*M\cX)/
 
 /** Magic bytes of unsupported compressions. */

@@ -3,7 +3,7 @@ import { parseNumber } from './parse-cell.ts'
 
 export const MISSING_MARKER = /^(?:#?n\/?a|nan|null|none|nil|missing|no data|bad|[-?.]+|#.*)$/i
 
-/** Nodes read these as missing unless the manifests list them. */
+/** Markers of missing values that may also be categories. A node reads one as a category if the manifests list it. */
 export const MAYBE_VALUE = /^(?:bad|none|nil|#\w+)$/i
 
 export function isMissing(cell: string): boolean {

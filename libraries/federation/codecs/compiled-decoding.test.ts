@@ -173,7 +173,7 @@ describe.each(loadCompiledKernels())('native decoder: $variant', (kernels) => {
         expect(await kernels.decodeIntegers(got, frequencies, level, shorter)).toBe(false)
         const more = new Int32Array(list.length + 70)
         const again = await kernels.decodeIntegers(more, frequencies, level, bytes)
-        // A single-token table encodes any number of tokens in zero bits.
+        // Decoding too many integers must fail, unless all are equal: a single-token table needs no bits per token.
         expect(again && new Set(list).size > 1).toBe(false)
       }),
       { numRuns: 300, seed: 4 },

@@ -1,4 +1,4 @@
-/* Class weights make a model overstate the odds of some classes. This stores those factors in the model's description. */
+/* Class weights make a model overstate some classes' odds. This file stores by how much, in the model's description. */
 import { type DataDescription, descriptionIn, withDescription } from './data-description.ts'
 
 /** Weights are rounded to this many digits, because exact ones would reveal each class's number of samples. */
@@ -9,7 +9,7 @@ const MAX_CHANGE = 1.5
 export interface WeightedTraining {
   /** The class weights that the training used. Absent or empty if all classes weighed the same. */
   readonly trained: Iterable<number> | undefined
-  /** How much the model overstates each class's odds; 0 or missing if unknown. If undefined, no weights are stored. */
+  /** How much the model overstates each class's odds (0 or no entry: unknown). Without the array, nothing is stored. */
   readonly measured: readonly number[] | undefined
   /** Whether the campaign has trained the base version further, instead of replacing it. */
   readonly continues: boolean
@@ -18,9 +18,9 @@ export interface WeightedTraining {
 type StoredWeights = Pick<DataDescription, 'classWeights' | 'trainingWeights' | 'roughWeights'>
 
 /**
- * Returns the weights to store. For a class that could not be measured, it assumes that the training weight had the
- * same effect as in the base version, such as 1/4 of its value. More training strengthens the effect, so a campaign
- * that `continues` the base version assumes the square root, here 1/2.
+ * Returns the weights to store. A class that could not be measured gets its training weight times that weight's effect
+ * in the base version, such as 1/4 (see `findEffects`). More training strengthens the effect, so a campaign that
+ * `continues` the base version uses the effect's square root, here 1/2.
  */
 export function describeClassWeights(
   base: DataDescription | undefined,

@@ -68,7 +68,7 @@ const findLastingFailures = memoize(({ campaign, hub }: Observation): ReadonlyMa
   const failures = new Map(previous?.map(({ node, reason, message }) => [node, { reason, message }]))
   const states = hub.kind === 'known' && failures.size > 0 ? hub.state.participants : []
   for (const { node, steps, updateAccepted } of states) {
-    // A node with a full disk may train, and then fail to store its update.
+    // Training does not clear a disk failure, because a node with a full disk may train and fail to store its update.
     const hasTrained = steps > 0 && failures.get(node)?.reason !== 'DiskUnusable'
     if (hasTrained || updateAccepted) failures.delete(node)
   }

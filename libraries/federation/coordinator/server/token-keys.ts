@@ -53,7 +53,7 @@ export function createKeyReviewer(keys: () => TokenKeys | undefined, clock: Wall
   }
 }
 
-/** Accepts expired tokens too. The result says only to whom the cluster once issued the token, so it must grant nothing. */
+/** Identifies to whom the cluster issued a token, even an expired one. Never use the result to grant access. */
 export function createOriginReviewer(readKeys: () => Promise<TokenKeys>, clock: WallClock): TokenReviewer {
   return async (token) => {
     const payload = await verifyToken(token, await readKeys(), clock, Number.MAX_SAFE_INTEGER)

@@ -1,5 +1,5 @@
 // The cryptographic steps of secure aggregation, in one object so that a simulation can replace them. Pods and the hub
-// always use the real steps, because the replacements are in the CLI's code, which they may not import.
+// always use the real steps, because they may not import the CLI's code, which contains the replacements.
 import { checkGroup, hasSignedKeys } from './group.ts'
 import { createKeys, createShares, getMemberMasks, openShares } from './member.ts'
 import { recoverMasks } from './unmask.ts'

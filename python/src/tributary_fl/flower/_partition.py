@@ -16,8 +16,8 @@ from itertools import islice
 from .._process import warn
 
 IN_OPEN = 0x20
-# Linux limits the number of inotify watches. This many usually suffice even for a data set with more files, because the
-# app has to list their directory, and inotify reports that as an open too.
+# Linux limits the number of inotify watches. Watching only some files of a large data set usually suffices, because
+# the app has to list the data set's directory, and inotify reports that listing as an open too.
 MAX_WATCHES = 256
 # The read buffer must hold a whole inotify event: a 16-byte header and a name of up to 256 bytes.
 EVENT_BYTES = 272
