@@ -186,7 +186,7 @@ const others = {
   kind: 'List',
   metadata: {
     name: NAME,
-    // Despite `hook-succeeded`, Helm 3.19 and later also delete the List if the test pod fails: that is another hook.
+    // Helm 3.19 and later delete this List even if the test pod fails, as `hook-succeeded` ignores other hooks.
     annotations: {
       'helm.sh/hook': 'test',
       'helm.sh/hook-delete-policy': 'before-hook-creation,hook-succeeded',

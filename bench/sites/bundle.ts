@@ -10,7 +10,7 @@ const ENTRY = 'operator/main.ts'
 
 /** Makes the operators and hubs that start later run from a new bundle. Disposing of the result deletes the bundle. */
 export async function bundleCenter(): Promise<Disposable> {
-  // The bundle finds its native packages only inside the checkout.
+  // Put the bundle inside the checkout, because it cannot find its native packages from anywhere else.
   mkdirSync(stateFolder, { recursive: true })
   const folder = mkdtempDisposableSync(join(stateFolder, 'bench-sites-'))
   await ensureAddon()

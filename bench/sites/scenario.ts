@@ -17,7 +17,7 @@ import { SimulatedSite } from './simulated-site.ts'
 
 const NAMESPACE = 'default'
 const NAME = 'risk'
-/** The operator delays some reconciles by 5 s. Each step ends with this wait, so that its cost includes them. */
+/** The join and campaign steps end with this wait, to include the reconciles that the operator delays by 5 s. */
 const SETTLE_MS = 10_000
 
 export type CenterFigures = Readonly<Record<'operator' | 'hub', number>>

@@ -10,7 +10,7 @@ const Part = z.strictObject({
   date: z.string(),
   /** Set only if the part was measured on a different machine from the rest. */
   machine: z.string().optional(),
-  /** The versions of the part's run that differ from those of the page. */
+  /** The software versions that this part was measured with, where they differ from the file's main `versions`. */
   versions: z.record(z.string(), z.string()).optional(),
   rows: z.array(Row).min(1),
   plots: z.array(Plot).default([]),
@@ -51,7 +51,7 @@ export function mergeResults(
   const mainMachine = known && others.length > 0 ? known.machine : machine
   const elsewhere = machine === mainMachine ? {} : { machine }
   const peerVersions = Object.fromEntries(measured.flatMap(({ result }) => Object.entries(result.versions)))
-  // The page's versions must stay true of the parts that did not run again.
+  // If some parts did not run again, keep the recorded versions, because those parts were measured with them.
   const mainVersions = { ...versions, ...peerVersions, ...(others.length > 0 && known?.versions) }
   const fresh = measured.map(({ name, result }) => {
     const own = Object.entries({ ...versions, ...result.versions }).filter(

@@ -75,7 +75,7 @@ export async function init(
     folder,
     [...listFiles(complete(proposed, false)), ...prepared.entries],
     async () => {
-      // Reading a large table or decoding every file takes time and memory that grow with the data.
+      // Use the quick check for large tables and media files, because a full read takes much time and memory.
       const isQuick = prepared.isPartial === true || dataset.labels !== undefined
       const options = { isQuick, ...(sensor && { withoutData: 'nothing is collected yet' }) }
       const first = await readAsNodes(folder, options)

@@ -10,7 +10,7 @@ import { hasRows, type Profile } from './profile.ts'
 import type { ProfiledSource } from './source.ts'
 import { chooseTarget, findColumn, type Target, type TargetFlags } from './target.ts'
 
-/** A survey needs 20 values on some node, after others were held out. */
+/** A survey needs 20 training values on at least one node. This limit is higher because some rows are held out. */
 const ENOUGH_VALUES = 40
 const SPARSE_SHARE = 0.75
 
@@ -36,7 +36,7 @@ function omitIgnored(columns: readonly Profile[], { ignore = [], label, group }:
   return columns.filter((column) => !ignored.has(column))
 }
 
-/** Marks what the settings say about a column, and a column whose scale no survey could learn. */
+/** Changes the kind of a column that is the sample weight, is constant under `where`, or is too sparse for a survey. */
 function withKnownKind(column: Profile, { label, task }: Target, flags: TargetFlags): Profile {
   const { weightColumn, where = {} } = flags.given?.settings ?? {}
   if (column === label || column.kind === 'absent' || isAnswered(column)) return column
@@ -48,7 +48,7 @@ function withKnownKind(column: Profile, { label, task }: Target, flags: TargetFl
     : column
 }
 
-/** With `label`, only the rows that have one count, because nodes skip the others. */
+/** Whether the column has too few values on every node. If `label` is set, rows without a label do not count. */
 function isSparse(column: Profile, label: Profile | undefined, parts = 1): boolean {
   const { kind, values, missing } = column
   const mayBeInput = kind === 'number' || (kind === 'text' && values.size < ENOUGH_VALUES)

@@ -131,7 +131,7 @@ function orderRows(
     )
   if (!isSeries) return findPlain()
   if (target.task === 'forecast' || !needsWindow) return findOrder(others, { ...request, isSeries })
-  // A window does not change whether whole subjects, such as patients, are held out, so decide that without one.
+  // Use the order without a window to decide whether whole subjects, such as patients, are held out.
   const {
     holdsOutGroups = false,
     omitted,
@@ -150,7 +150,7 @@ function orderRows(
   }
 }
 
-/** A column that the user has named as the time may look like any other. */
+/** Marks the time column and the subjects' ID columns that `Order` names, as their values may not show their role. */
 function withRole(column: Profile, { fields, omitted }: Order): Profile {
   if (column.name === fields.time?.column) return { ...column, kind: 'time' }
   const isOmitted = hasRows(column) && omitted.includes(column) && !isAnswered(column)

@@ -5,7 +5,7 @@ import { note, type Remark, warn } from '../decisions.ts'
 import { formatCells, formatNames, hasRows, type Profile, RARE_ROWS, type RowProfile } from './profile.ts'
 import type { Target } from './target.ts'
 
-/** A usual marker such as NA is in doubt only among classes, where it may be a name. */
+/** Warns of cells that count as missing but may be values. It reports a usual marker like NA only in a class label. */
 export function warnOfMissing(columns: readonly Profile[], { label, classes }: Target): Remark[] {
   return columns.flatMap((column) => {
     const isDoubtful = (text: string): boolean =>
@@ -29,7 +29,7 @@ export function noteUnlabeled(label: Profile | undefined, nodes: number): Remark
   return rows + tested > 0 ? [note('label', `rows without a label are skipped: ${rows}${ofTest}`)] : []
 }
 
-/** A node rejects a value that the manifests lack, so rare values cannot be omitted. */
+/** Warns if the manifests disclose rare categories. These cannot be omitted, because nodes reject unlisted values. */
 export function describeListed(listed: readonly Profile[], groups: readonly RowProfile[]): Remark[] {
   const rare = listed.filter((column) => countRarest(column, groups) < RARE_ROWS)
   const seen = `the manifests list the values of ${formatNames(listed)}, which every node and the cluster will see`
@@ -41,7 +41,7 @@ export function describeListed(listed: readonly Profile[], groups: readonly RowP
   ]
 }
 
-/** Many rows of one patient do not make a value common. */
+/** Counts the rows with the column's rarest value. All rows of one group, such as a patient, count as one. */
 function countRarest(column: Profile, groups: readonly RowProfile[]): number {
   const { values, missing, markers = [] } = column
   const owners = new Map<string, Set<string>>()

@@ -21,7 +21,7 @@ export interface GroupRequest {
 export interface Grouping {
   /** Absent if single rows or the newest ones are held out. */
   readonly group?: RowProfile | undefined
-  /** The columns that number subjects. */
+  /** The columns that hold the subjects' IDs, and so should not become inputs. */
   readonly omitted: readonly RowProfile[]
   readonly warnings: readonly Remark[]
   /** The remark that `group` was guessed. `init` omits this remark if it asks the user about the column. */

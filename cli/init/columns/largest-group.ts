@@ -6,7 +6,7 @@ import { listNames, type RowProfile } from './profile.ts'
 import { findSubjects } from './subjects.ts'
 import type { TargetFlags } from './target.ts'
 
-/** Without `--group` or `groupBy`, `groups` is only a guess, so the likeliest person ID column is counted too. */
+/** Finds the group with the most rows. If the user named no group, it also tries the likeliest person ID column. */
 export function findLargestGroup(
   columns: readonly RowProfile[],
   groups: readonly RowProfile[],

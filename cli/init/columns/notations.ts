@@ -12,7 +12,7 @@ export interface Notation {
 export const createParser = (column: string, { format = 'Auto', pattern }: Notation): TimeParser =>
   new TimeParser({ column, format, pattern, timeZone: 'UTC' })
 
-/** Returns the notations that read the most values, if that is nearly all. Several remain for 03/04/26. */
+/** Returns the notations that parse the most values, which must be over 90 %. Dates such as 03/04/26 fit several. */
 export function listNotations(
   { name, values }: { readonly name: string; readonly values: ReadonlyMap<string, number> },
   given?: Notation,
@@ -27,11 +27,11 @@ export function listNotations(
   const best = read
     .filter(({ count }) => count === most && count > texts.length * MIN_PARSED)
     .map(({ notation }) => notation)
-  // A format only adds a notation to those of Auto.
+  // DayFirst and MonthFirst also parse everything that Auto does, so drop them if Auto parses as many values.
   return best[0] === usual[0] ? best.filter(({ format }) => !format) : best
 }
 
-/** Returns patterns for monthly data, and for short dates that begin with the year. Too few dates would fit the latter by chance. */
+/** Returns a pattern for months (2026-03) or year-first dates (26-03-04). Guessing year-first takes over 31 dates. */
 function listPatterns(texts: readonly string[]): Notation[] {
   if (/^\d{4}-\d\d$/.test(texts[0] ?? '')) return [{ pattern: '%Y-%m' }]
   const [, mark, rest = ''] = /^\d\d([-./])\d\d?\1\d\d?(?!\d)(.*)$/.exec(texts[0] ?? '') ?? []

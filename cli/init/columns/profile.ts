@@ -101,7 +101,7 @@ const WEIGHT_NAME = /^(?:sample|sampling|case|instance|row)[\W_]?weights?$/i
 const SCATTERED = { values: 10, rowsPerRare: 5 }
 /** In its first `rows`, a counter has `share` of its steps within one part in `jitterParts` of the expected one. */
 const COUNTER = { rows: 1000, share: 0.95, jitterParts: 100 }
-/** For each node. That is enough for one digit. */
+/** The most cells per node from which to estimate mean and deviation. The scales need only one significant digit. */
 const MAX_MEASURED = 2000
 const TIME_NAME = /time|date|^(?:ts|t|epoch|step)$/i
 

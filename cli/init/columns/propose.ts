@@ -108,7 +108,7 @@ function listRemarks(source: ProfiledSource, choice: ColumnChoice, flags: Target
       compared.filter(({ kind }) => kind !== 'time'),
       target,
     ),
-    // Warn of categories that few patients have. Groups that are not held out are usually machines, so skip those.
+    // Warn of categories that few patients have. Count groups only if they are held out: others are usually machines.
     ...describeListed(listed, order.holdsOutGroups ? groups : []),
   ]
 }
@@ -144,14 +144,14 @@ function noteWindow({ inputs, target }: ColumnChoice, { window: given }: TargetF
   return target.output.later ? [note('window', 'the model sees only one reading', { flag })] : []
 }
 
-/** Without times, a window would span the rows that lack a label. Under a rule, these rows keep their place. */
+/** Declares units. A forecast without times also declares a label with gaps, so that no window spans those gaps. */
 function declareColumns(used: readonly Profile[], { task, label }: Target, { fields }: Order): DatasetFields {
   const declared = declareUnits(used)
   if (task !== 'forecast' || fields.time || !label || label.missing.size === 0 || label.unit) return declared
   return { columns: [...(declared.columns ?? []), { name: label.name }] }
 }
 
-/** Nodes skip only a few rows without a label, unless the data set declares their cells as missing. */
+/** Declares the markers of missing values. Otherwise, nodes would reject a file with many rows that lack a label. */
 function declareMissing(used: readonly Profile[], label: Profile | undefined): Decision[] {
   const unusual = used.flatMap(({ missing }) => [...missing.keys()].filter((text) => !isMissing(text)))
   const missing = [...new Set([...unusual, ...(label?.missing.keys() ?? [])])]

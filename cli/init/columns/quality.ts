@@ -4,10 +4,10 @@ import { sum, sumBy } from '#util/sum.ts'
 import { type Remark, warn } from '../decisions.ts'
 import { formatCells, type Profile, toNumber } from './profile.ts'
 
-/** A name such as sleep_quality is that of a measurement. */
+/** Matches the names of quality flags, such as `opc_quality`, but not of measurements, such as `sleep_quality`. */
 export const QUALITY_NAME =
   /^(?:(?:data|opc|value|reading|tag)[\W_]?)?(?:quality|qc)(?:[\W_]?(?:flag|code|status))?$/i
-/** A long table has nothing but readings, so there a status rates the reading too. */
+/** The rules for long tables are looser: each row is one reading, so a column such as `status` rates that reading. */
 const RULES = {
   wide: { name: QUALITY_NAME, good: /^good/i, bad: /^(?:bad|uncertain|questionable|suspect|invalid|\d+$)/i },
   long: { name: /quality|^qc|status|valid/i, good: /^(?:good|(?:ok|valid|true)$)/i, bad: /./ },

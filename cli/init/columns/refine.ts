@@ -20,7 +20,7 @@ const MIN_STEPS = 4
 const REGULAR = { share: 0.8, jitterParts: 10, lost: 4 }
 /** This quantile of the steps estimates a counter's increment. It is low because lost messages make steps larger. */
 const UNIT_QUANTILE = 0.25
-/** A few random integers often all differ. Suspect row numbers only if random ones would have repeated 10 times. */
+/** Distinct integers suggest row numbers only if as many random integers in their range would have 10 duplicates. */
 const MIN_EXPECTED_REPEATS = 10
 /** Shuffled row numbers must cover at least half of their range, such as 500 of the numbers from 1 to 1000. */
 const MIN_FILLED = 0.5

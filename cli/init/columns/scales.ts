@@ -5,7 +5,7 @@ import { type Decision, explain, set } from '../decisions.ts'
 import type { Draft, FixedScale } from '../proposal.ts'
 import type { Profile } from './profile.ts'
 
-/** A center is a multiple of this share of the width. */
+/** A scale's center is rounded to a multiple of this fraction of the scale's width. */
 const CENTER_STEP = 0.1
 export const STANDARD_REASON = 'Standard scales a number by its mean and deviation over all nodes.'
 const FIXED_REASON = 'Fixed scales a number by its rounded mean and deviation, so the nodes need no survey.'
@@ -20,7 +20,7 @@ export function toFixedScale(moments: Moments, centerStep = CENTER_STEP): FixedS
   return { center: Number((Math.round(moments.mean / step) * step).toPrecision(12)), width }
 }
 
-/** An array has no scale here, because only its first element was read. */
+/** Returns a fixed scale for each numeric column. It skips arrays, because only their first element was read. */
 export function measureScales(columns: readonly Profile[], nodes: number): Map<string, FixedScale> {
   const measured = columns.filter(({ isNumeric, size }) => isNumeric && size === undefined)
   return new Map(measured.map((column) => [column.name, toFixedScale(poolNodes(column, nodes))]))

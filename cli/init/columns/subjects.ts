@@ -102,7 +102,7 @@ function rateNamed(
   return 10 + sum([4 * Number(isPerson), 2 * Number(isWord), Number(isApart), Number(isRun)])
 }
 
-/** Whether the column counts visits (1, 2, 3…). Patient IDs may count up too, but each has one age or sex. */
+/** Whether the column counts visits (1, 2, 3…). Unlike a patient ID, a visit number has no constant age or sex. */
 const countsWithinSubjects = (column: RowProfile, columns: readonly RowProfile[]): boolean =>
   isCounter(column) && !isDescribed(column, columns)
 

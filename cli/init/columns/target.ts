@@ -166,7 +166,7 @@ export function proposeScoring(target: Target, order: Sides, isSeries: boolean):
 
 function describeImbalance({ label, isUncounted }: Target): string | undefined {
   if (isUncounted) return 'The second class is assumed to be rare.'
-  // A handful of rows is no reason to weight the classes, and no reason not to.
+  // Ignore classes with only a handful of rows, so that they do not decide whether the classes get weights.
   const counts = [...(label?.values.values() ?? [])].filter((count) => count >= 2 * RARE_ROWS)
   const ratio = Math.max(...counts) / Math.min(...counts)
   return ratio >= IMBALANCE ? `One class is ${Math.round(ratio)} times as frequent as another.` : undefined

@@ -7,9 +7,9 @@ const MAX_WINDOW_VALUES = 32_768
 const DAY_MS = 86_400_000
 const WINDOW_ROWS = { daily: 14, monthly: 12, other: 24 }
 const MIN_WINDOWS_PER_SERIES = 5
-/** A gap is longer than this many usual steps: halfway between jitter and a missing row. */
+/** A step counts as a gap if it is over 1.5 times the usual step. One missing row would double the step. */
 const GAP_STEPS = 1.5
-/** If gaps are frequent, as weekends are in business days, skipping their windows would leave too few. */
+/** Skip windows with a gap only if they are under this share of all windows. Weekend gaps, for example, exceed it. */
 const MAX_SKIPPED_WINDOWS = 0.25
 
 /** Chooses the number of rows in the input's window. A size that the model or `--window` prescribes is kept. */

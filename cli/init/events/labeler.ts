@@ -27,7 +27,7 @@ function plan(
       ? columns.filter((column) => column.kind !== 'time' && mayNameMachines(column))
       : [findColumn('--group', named, columns)]
   const machines = matchMachines(log, candidates)
-  // With both a time and groups, the newest rows are held out.
+  // Set both `time` and `groupBy`, so that the newest rows are held out, and not whole machines.
   const given = { ...request.given, settings: { time: {}, groupBy: [machines.readings.name], ...settings } }
   const ignore = [...(request.ignore ?? []), ...(request.splitBy === undefined ? [] : [request.splitBy])]
   const step: Step = ({ dataset: { time } }) => {

@@ -47,7 +47,7 @@ export async function parseEndpoint(flags: InitFlags): Promise<Endpoint> {
   return { address: `${scheme}://${host}`, topic: checkTopic(topic), secret }
 }
 
-/** Placeholders match any level, and a shared subscription would take messages from the group's other members. */
+/** Turns placeholders into `+`, and removes `$share/GROUP/` so that init takes no messages from that group. */
 export const toFilter = (topic: string): string => parseTopicTemplate(withoutShare(topic), '+').filter
 export const withoutShare = (topic: string): string => topic.replace(/^\$share\/[^/]+\//, '')
 

@@ -49,7 +49,7 @@ export function proposeForSensor(name: string, live: Live, request: Request, mod
   )
 }
 
-/** The user may name a field by its path. */
+/** Finds the column that an option such as `--label` names, either by its property name or by its field's path. */
 function findProperty({ observed, source: { columns } }: Live, flag: string, text: string): Profile {
   const { name = text } = observed.fields.find(({ property }) => property.field === text)?.property ?? {}
   return findColumn(
@@ -59,7 +59,7 @@ function findProperty({ observed, source: { columns } }: Live, flag: string, tex
   )
 }
 
-/** A short time says nothing about how often a fault occurs, and may not show one at all. */
+/** Whether the label is a 0/1 flag. We then assume both classes, because a short recording may contain no fault. */
 const isFlag = ({ values }: Profile, { task = 'classification', horizon }: Request): boolean =>
   task === 'classification' &&
   horizon === undefined &&
@@ -126,7 +126,7 @@ export function withHints(problem: string, observed: ProposedSensor): string {
   )
 }
 
-/** Such a label would lose exactly its faults. */
+/** Without `--draft`, rejects a label that mixes numbers and words, as the collector would drop words like FAULT. */
 function findLabel(live: Live, { label, draft }: Request): Profile | undefined {
   const found = label === undefined ? undefined : findProperty(live, '--label', label)
   const { strayWords = [] } = live.observed.fields.find(({ property }) => property.name === found?.name) ?? {}

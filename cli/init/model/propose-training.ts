@@ -33,7 +33,7 @@ export function proposeTraining(draft: Draft, choice: ModelChoice, isCertain: bo
     ...(isCertain ? proposeSmallSurvey(draft) : []),
     ...(choice === 'trees' ? proposeTrees(draft) : proposeSteps(draft, choice)),
     ...proposeHoldout(draft),
-    // A sensor's held-out samples change from round to round, so no round is the best.
+    // Do not stop early for a sensor: its held-out samples change between rounds, so the scores are not comparable.
     ...(converges(draft, choice) || draft.sensor ? [] : EARLY_STOPPING),
   ]
 }

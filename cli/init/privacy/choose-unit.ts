@@ -14,7 +14,7 @@ import { findIdentifiers, type Identifier, staysEqual } from './identifiers.ts'
  * is safe, because protecting a whole ward also protects its patients.
  */
 const MAX_INNER_UNITS = { bare: 8, described: 16 }
-/** Tells patients with several stays (1.15 or more on average) from birth dates that a few people happen to share. */
+/** An outer ID with this many inner IDs on average may be a patient with stays. With fewer, it may be a birth date. */
 const MIN_INNER_UNITS = 1.15
 /** Limits the work, because every pair of candidates is compared. */
 const MAX_CANDIDATES = 32

@@ -49,7 +49,7 @@ const MIN_AGREEMENTS = 10
 const MIN_CODE_DIGITS = 6
 /** Numbers look like consecutive IDs if 90 % of the gaps between them are the smallest gap, as in 101, 102, 103…. */
 const MIN_DENSE_SHARE = 0.9
-/** Widely scattered numbers (17, 18, 950, 2310) rarely repeat by chance. Their median gap is 10+ times the smallest. */
+/** If the median gap between numbers is at least 10 times the smallest, they are unlikely to repeat by chance. */
 const MIN_SPARSE_RATIO = 10
 /** A column with 0, 1, 2… 100 may hold percentages. One that continues beyond 100 is more likely to hold IDs. */
 const MAX_SCALE_VALUES = 101

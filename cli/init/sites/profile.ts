@@ -59,7 +59,7 @@ function toSummary(
   return { counts: converted?.counts ?? counts, unit, unlisted }
 }
 
-/** Connects the quantiles by lines, and extends the outer ones. A single number says nothing about the spread. */
+/** Estimates the moments by linear interpolation of the quantiles. Returns undefined if the quantiles are all equal. */
 function measureQuantiles(
   points: readonly { share: number; value: number }[],
   count: number,

@@ -1,4 +1,4 @@
-// Brings the files' cells into the form that the model gets, by filters, conversions and tags, and proposes manifests for that.
+// Proposes manifests for tables, after filtering, converting and pivoting their cells as the nodes will.
 import { convertCells } from '#data-readers/cells/convert.ts'
 import type { ColumnTable } from '#data-readers/cells/table.ts'
 import { withoutUnits } from '#data-readers/cells/units.ts'
@@ -69,14 +69,14 @@ function noteFiltered({ nodes, test }: Tables, settings: Settings): Remark[] {
   return [...describe([...nodes.values()], 'rows'), ...describe(test ? [test] : [], 'rows of the test set')]
 }
 
-/** Whether the names alone show that the table is wide and has no quality, which saves a pass over its values. */
+/** Whether the column names show that the table is wide and has no quality flag. If so, its values need no scan. */
 function isPlain({ nodes }: Tables, { label, given }: Request): boolean {
   const names = [...nodes.values()].flatMap(({ columns }) => [...columns.keys()])
   const isWide = !given.settings.longForm && (label === undefined || names.includes(label))
   return isWide && !names.some((name) => QUALITY_NAME.test(name))
 }
 
-/** In a wide table without times, a quality is more likely that of a product. */
+/** Finds a column that marks bad readings. It skips tables without times, where `quality` may rate a product. */
 function findQuality(
   columns: readonly Profile[],
   long: LongColumns | undefined,
@@ -123,7 +123,7 @@ function profileLongTable(
     },
     step: ({ dataset, model: { inputs = [] } }) => [
       ...applySettings(dataset, { settings: fields, removed: [] }),
-      // The gaps between readings say nothing about those between steps.
+      // Remove the gap limit: it was derived from the raw readings, but the window consists of time steps.
       ...inputs.flatMap(({ window }, at) =>
         window
           ? [

@@ -125,7 +125,7 @@ function sharesFields(key: Key, { readings, paths }: Traffic, propertyLevel = -1
   return 2 * [...owners.values()].filter(({ size }) => size > 1).length >= owners.size
 }
 
-/** Whether Influx measurement names are quantities, not machines. `heat,host=a` and `heat,host=b` suggest so. */
+/** Whether Influx measurement names are quantities, not machines, as when `heat` arrives with `host=a` and `host=b`. */
 function areMeasurementsKinds({ context }: Traffic): boolean {
   return [...context].some(([path, all]) => {
     const lines = path.startsWith('tags.') ? all.filter(({ reading }) => isInflux(reading.entry)) : []

@@ -159,7 +159,7 @@ function selectProperties(
   ignore: readonly string[],
 ): (path: string, level: string | undefined) => boolean {
   const keys = new Set([device, ...[...splits.values()].flat()])
-  // Device, series and quality fields normally get no column. Keep any that `--ignore` names, so that it finds them.
+  // Device, series and quality fields normally get no column. Keep those named in `--ignore`, which looks for a column.
   const ignored = [...keys, ...quality.paths].filter((path) =>
     ignore.some((text) => namesPath(text, path ?? '')),
   )
@@ -180,7 +180,7 @@ function checkFields(
     throw new Error(`--label ${label}: init has not heard it; ${formatRemarks([unborn], 'warning').join()}`)
 }
 
-/** Names the label if it has no good value, and the numeric inputs if none has one, as when a machine is off. */
+/** Returns the label if it got no good value, and all numeric inputs if no numeric input got a good value. */
 function listStarved(
   fields: ProposedSensor['fields'],
   values: readonly ReplayedValue[],

@@ -23,7 +23,7 @@ export interface Recording {
 const TIMEOUT_MS = 10_000
 const MAX_RECORDED = { bytes: 16 * 1024 ** 2, messages: 50_000 }
 
-/** Asks Sparkplug edge nodes to repeat their birth messages, but each only once, as all subscribers get the reply. */
+/** Asks Sparkplug edge nodes to repeat their birth messages. It asks each once, as all subscribers get the reply. */
 class RebirthRequester {
   readonly topics = new Set<string>()
   readonly #births = new BirthTracker()

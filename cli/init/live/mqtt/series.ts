@@ -162,7 +162,7 @@ function compareFields(
       timing,
       columns.flatMap(({ path, numbers }) => (numbers && path !== key ? [numbers] : [])),
     )
-    // A message's only field has no other field to divide into series, unless several messages arrive at once.
+    // Skip a message's only field, because there is nothing else to split, unless different values arrive together.
     if (columns.every(({ path }) => path === key) && pattern.timing !== 'simultaneous') return []
     const isState = STATE_NAME.test(key) || distinct.every((text) => SWITCH_WORDS.has(text.toLowerCase()))
     const isSure = decide(pattern, kind, isState)

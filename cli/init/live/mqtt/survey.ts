@@ -98,7 +98,7 @@ export function selectByTopic(
   return readings.filter(({ message }) => matchesFilter(filter, message.topic))
 }
 
-/** Words beside the value, such as its unit, do not count. */
+/** Whether all numbers are bare or have a generic key such as `value`. Text fields, such as a unit, are ignored. */
 function areUnnamed(paths: ReadonlySet<string>, context: Values): boolean {
   const numeric = [...paths].filter(
     (path) => isValuePath(path) || toStoredNumber(context.get(path)?.[0]?.value) !== undefined,

@@ -56,7 +56,7 @@ export function findEvaluation({ campaign, record, curve }: CampaignPage): Evalu
   }
 }
 
-/** Lists the metric names, starting with the verdict's metric. Without that one, the campaign's main metric leads. */
+/** Lists the metric names. The first is the verdict's metric if the curve has it, or else the campaign's metric. */
 export function listMetricNames({ curve, row, verdict }: CampaignPage): string[] {
   const names = new Set(
     [{ metrics: curve.initial ?? {} }, ...curve.points].flatMap(listRoundMetrics).map(toPlainMetric),
