@@ -4,7 +4,7 @@
  */
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
-import { listenOnStablePort } from '#federation/wire/testing/stable-port.ts'
+import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 import type { Rng } from './rng.ts'
 
 export type LinkFault =
@@ -80,7 +80,8 @@ export class FaultyLink {
     const server = createServer({ noDelay: true, allowHalfOpen: true })
     const link = new FaultyLink(server)
     server.on('connection', (client) => link.#connect(client, connect(target(), '127.0.0.1'), draw))
-    await listenOnStablePort(server, host)
+    // A controller uses its link's port on 127.0.0.1, so no other server may get that port while the controller is down.
+    await once(server.listen(await findStablePort(), host), 'listening')
     return link
   }
 
