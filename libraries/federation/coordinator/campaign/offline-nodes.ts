@@ -13,7 +13,7 @@ export function getOfflineMs(campaign: Campaign, round: Round, node: string): nu
   return Math.max(getContactMs(campaign, round, node), campaign.startedMs) + offlineSeconds * 1000
 }
 
-/** When the hub or the node's zone last heard from the node. 0 if never, and Infinity while it counts as connected. */
+/** When the node last contacted the hub or its zone, or joined the plan. Infinity while it counts as connected. */
 export function getContactMs(campaign: Campaign, round: Round, node: string): number {
   const { stream, contactMs, expectedMs } = campaign.presence.get(node)
   if (stream !== undefined || campaign.isStarting(node)) return Infinity
