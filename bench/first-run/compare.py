@@ -20,6 +20,7 @@ from sklearn.neural_network import MLPClassifier, MLPRegressor
 
 Array = NDArray[Any]
 TIME_COLUMN = "date"
+FRIDAY = 4
 
 folder, entry = Path(sys.argv[1]), json.loads(sys.argv[2])
 label = entry["label"]
@@ -27,6 +28,10 @@ train, test = (pd.read_csv(folder / name, sep=None, engine="python") for name in
 spec = yaml.safe_load((folder / "campaign/manifests/edge-model.yaml").read_text())["spec"]
 if entry["task"] != "forecast":
     train, test = train.dropna(subset=label), test.dropna(subset=label)
+elif any(column["name"] == "weekend" for column in spec["inputs"][0]["columns"]):
+    # Nodes derive this input from the date, so the peers get it too.
+    for part in (train, test):
+        part["weekend"] = (pd.to_datetime(part[TIME_COLUMN]).dt.weekday > FRIDAY).astype(int)
 
 
 def encode_raw(table: pd.DataFrame) -> Array:
