@@ -36,6 +36,8 @@ function toRows(oneRound: Pair, more: Pair): Row[] {
   const all = [oneRound.flat, oneRound.zones, more.flat, more.zones]
   const distance = ({ flat, zones }: Pair): number =>
     relativeDistance(flat.artifacts.parameters, zones.artifacts.parameters)
+  // The artifacts of two campaigns can differ by a few bytes, so each campaign is measured against its own.
+  const countCopies = ({ traffic, artifacts }: Measurement): number => traffic.sent / artifacts.bytes
   const { flat, zones } = more
   const { bytes, count } = zones.artifacts
   return [
@@ -55,7 +57,7 @@ function toRows(oneRound: Pair, more: Pair): Row[] {
     }),
     row({
       name: 'downloads per artifact and zone',
-      value: zones.traffic.sent / (ZONES.length * bytes),
+      value: countCopies(zones) / ZONES.length,
       goal: 1,
       unit: 'times',
       direction: 'atMost',
@@ -63,7 +65,7 @@ function toRows(oneRound: Pair, more: Pair): Row[] {
     }),
     row({
       name: 'bytes sent by the hub, zoned against flat',
-      value: flat.traffic.sent / zones.traffic.sent,
+      value: countCopies(flat) / countCopies(zones),
       goal: NODES_PER_ZONE,
       note: `${flat.traffic.sent} bytes flat, ${zones.traffic.sent} zoned`,
     }),
