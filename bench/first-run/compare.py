@@ -28,10 +28,14 @@ train, test = (pd.read_csv(folder / name, sep=None, engine="python") for name in
 spec = yaml.safe_load((folder / "campaign/manifests/edge-model.yaml").read_text())["spec"]
 if entry["task"] != "forecast":
     train, test = train.dropna(subset=label), test.dropna(subset=label)
-elif any(column["name"] == "weekend" for column in spec["inputs"][0]["columns"]):
-    # Nodes derive this input from the date, so the peers get it too.
+else:
+    # Nodes derive these inputs from the date, so the peers get them too.
+    names = {column["name"] for column in spec["inputs"][0]["columns"]}
     for part in (train, test):
-        part["weekend"] = (pd.to_datetime(part[TIME_COLUMN]).dt.weekday > FRIDAY).astype(int)
+        weekday = pd.to_datetime(part[TIME_COLUMN].astype(str)).dt.weekday
+        for name, cells in {"weekend": (weekday > FRIDAY).astype(int), "weekday": weekday.astype(str)}.items():
+            if name in names:
+                part[name] = cells
 
 
 def encode_raw(table: pd.DataFrame) -> Array:
