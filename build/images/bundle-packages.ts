@@ -31,11 +31,14 @@ export const dropUnusedGrpc: Plugin = {
         '/* @__PURE__ */ $&',
       ),
       loader: 'ts',
-      pluginData: 'generated',
     }))
+    // esbuild keeps the flag of whichever import it resolves first, so reproducible bundles need it on every import.
     builder.onResolve({ filter: /^@grpc\/grpc-js$/ }, async ({ path, kind, resolveDir, pluginData }) => {
-      if (pluginData !== 'generated') return undefined
-      return { ...(await builder.resolve(path, { kind, resolveDir })), sideEffects: false }
+      if (pluginData === 'nested') return undefined
+      return {
+        ...(await builder.resolve(path, { kind, resolveDir, pluginData: 'nested' })),
+        sideEffects: false,
+      }
     })
   },
 }
