@@ -66,6 +66,11 @@ async function short(fixture: Fixture): Promise<void> {
   await applyAll(fixture, { completion: { minUpdates: 2, maxAttempts: 2 } })
   for (const attempt of [1, 2]) {
     await waitForTraining(fixture, 1, { attempt })
+    // A failed campaign keeps describing its pods as the operator last saw them, so the operator must have caught up.
+    await fixture.until('the status shows three running pods', () => {
+      const { participants = [] } = getRound(fixture)?.status ?? {}
+      return participants.filter(({ reason }) => reason === 'NotConnected').length === 3
+    })
     fixture.hub.endRound(fixture.namespace, { phase: RoundState_Phase.SHORT, received: 1 })
   }
   await waitForEnd(fixture, 'Failed')
