@@ -78,7 +78,7 @@ const DatasetPolicy = z.strictObject({
       guarantee: z.enum(['Any', 'Rows']),
       maxEpsilon: z.number().gt(0),
       /**
-       * The columns that identify whom `guarantee`, `maxEpsilon` and `budget` protect. Default: `person`, or each row.
+       * The ID columns of the protected unit. They default to the policy's `person`. Without that, each row is a unit.
        */
       groupBy: BOUNDS.groupBy,
       minMembers: BOUNDS.minMembers,

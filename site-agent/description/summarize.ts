@@ -1,7 +1,7 @@
 /*
- * Summarizes a column. Pure. A minimum count (the floor) of N protects rare values. It counts rows, or groups if given:
+ * Summarizes a column. Pure. These rules protect rare values. N is the floor, and counts groups if the rows have any.
  * - A value is listed only if at least N rows have it.
- * - A quantile is rounded until N rows round to the same number. N rows must also lie on each side of that number.
+ * - A quantile loses digits until N rows round to the same number. N rows must also lie on each side of that number.
  * - Shares have one significant digit. If fewer than N rows have unlisted values, the shares ignore those rows.
  */
 import { isNamedLikeSubject, toPlain } from '#data-readers/cells/names.ts'

@@ -150,7 +150,7 @@ function orderRows(
   }
 }
 
-/** Marks the time column and the subjects' ID columns that `Order` names, as their values may not show their role. */
+/** Takes the role of a time column or a subject's ID from `Order`, because the column's values may not show it. */
 function withRole(column: Profile, { fields, omitted }: Order): Profile {
   if (column.name === fields.time?.column) return { ...column, kind: 'time' }
   const isOmitted = hasRows(column) && omitted.includes(column) && !isAnswered(column)

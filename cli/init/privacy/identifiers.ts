@@ -120,7 +120,7 @@ function indexRows({ cells, missing, isNumeric }: RowProfile) {
   }
 }
 
-/** `isCode` means that the values look like IDs. `isEvident` means that equal values are hardly a coincidence. */
+/** `isCode`: the values look like IDs. `isEvident`: two rows are also unlikely to share a value by chance. */
 function describeForm(
   column: RowProfile,
   values: readonly string[],

@@ -39,7 +39,7 @@ const MIN_REPEATS = 3
 const SURE_REPEATS = 10
 /** The share of readings that must fit a pattern. The rest allows for lost and delayed messages. */
 const NEARLY_ALL = 0.8
-/** Use arrival times if the timestamps are over 4 times too coarse, such as whole seconds for 10 messages a second. */
+/** Sort by arrival if timestamps advance in steps over 4 times as long as the usual pause between messages. */
 const COARSER = 4
 /** Pauses are steady if they differ by less than this factor. A skipped reading would double a pause. */
 const STEADY = 1.5

@@ -33,7 +33,7 @@ const FIRST: Campaign = {
   retrains: false,
   settings: {},
 }
-/** Without the record, this split would hold out many samples that the first campaign has trained on. */
+/** This split would hold out many samples of the first campaign's training if the node had not recorded them. */
 const RETRAINING = { rows: 48, holdoutFraction: 0.6, campaignSeed: 2, retrains: true }
 
 /** Writes a table, splits it as the campaign would, and returns the indexes of the held-out rows. */
