@@ -49,10 +49,11 @@ export async function downloadFromServers(cluster: Cluster, resnet: ResNet): Pro
       dirname(resnet.file),
     )
     await s3.put('models/resnet.onnx', bytes)
+    const authorities = await Promise.all([tls, registry, s3].map(({ caFile }) => readFile(caFile, 'utf8')))
     await apply(cluster, {
       kind: 'ConfigMap',
       metadata: { name: AUTHORITY, namespace: NAMESPACE },
-      data: { 'ca.crt': tls.authority },
+      data: { 'ca.crt': authorities.join('\n') },
     })
     await installRelease(cluster, { chart: CHART, values: { authorities: { configMap: AUTHORITY } } })
     const routes: Route[] = [
