@@ -6,7 +6,7 @@ import { type AddressInfo, type Server, createServer } from 'node:net'
 const STABLE_PORTS = { first: 20_000, count: 12_000 }
 const MAX_TRIES = 50
 
-export async function listenOnStablePort(server: Server, host: string): Promise<void> {
+async function listenOnStablePort(server: Server, host: string): Promise<void> {
   for (let tries = 1; ; tries++) {
     const port = STABLE_PORTS.first + Math.floor(Math.random() * STABLE_PORTS.count)
     server.listen(port, host)
