@@ -1,5 +1,6 @@
 """Serves the benchmark's models with KServe and ONNX Runtime, on loopback: peer.py FOLDER PORT."""
 
+import asyncio
 import base64
 import io
 import logging
@@ -58,6 +59,8 @@ def main() -> None:
     server = ModelServer(http_port=int(port), enable_grpc=False, enable_latency_logging=False)
     # The agent logs nothing per request either.
     logging.disable(logging.INFO)
+    # KServe expects an event loop before it starts its own. Python 3.14 no longer creates one on demand.
+    asyncio.set_event_loop(asyncio.new_event_loop())
     server.start([OnnxModel(path) for path in sorted(Path(folder).glob("*.onnx"))])
 
 
