@@ -23,7 +23,7 @@ export const PERFORMANCE: Page = {
       [
         'A ResNet’s training step on two threads, against PyTorch',
         'training',
-        /^resnet, Adam, batch 10, 2.*eager/,
+        /^resnet, SGD, batch 50, 2.*eager/,
       ],
       ['Receiving and merging, against gRPC and Flower', 'aggregation', /both with TLS/],
       ['Reading long CSV numbers, against pandas', 'reading', /against pandas, all digits/],
@@ -37,7 +37,7 @@ export const PERFORMANCE: Page = {
       text:
         'Best of up to nine runs: CPU time with one thread, elapsed time with two. `cnn` is McMahan’s CNN. ' +
         '`resnet` and `mobilenet` take arrays, so their BatchNormalization prevents splitting a batch across threads: they use ' +
-        '1.4 to 1.6 cores where PyTorch uses 2. Small CNN batches also leave threads partly idle. ' +
+        '1.2 to 1.7 cores where PyTorch uses 2. Small CNN batches also leave threads partly idle. ' +
         'Matrix products dominate the 2NN and cost both sides the same.',
       show: /^2nn, SGD, batch 10, 1.*eager|^cnn, SGD, batch 10.*eager|^lstm-96, SGD, batch 10, 1|^transformer, SGD, batch 10, 1.*eager|memory, cnn, SGD/,
     },
