@@ -7,7 +7,7 @@ import { defaultTopology } from '#e2e/cluster/topology.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { watchAttention } from './attention.ts'
 import { deleteNamespace, EXAMPLE, startCampaign } from './campaign-namespace.ts'
-import { waitForCompletion, waitForRollout } from './campaign-status.ts'
+import { waitForCompletion, waitForRollout, waitForRound } from './campaign-status.ts'
 import { copyDataToNodes, type LabelledSample } from './example.ts'
 import { predictClasses } from './inference.ts'
 import { edgeNodes, listObjects } from './install.ts'
@@ -34,6 +34,13 @@ it('trains from manifests, serves predictions on every edge node and leaves noth
   const ref = { namespace: 'e2e-main', name: EXAMPLE }
   using attention = watchAttention(cluster, ref.namespace)
   await startCampaign(cluster, ref.namespace, deterministicSpec(cluster))
+  await waitForRound(cluster, ref, {
+    what: 'its first finished round',
+    timeoutMs: 10 * MINUTE,
+    when: ({ history }) => (history?.length ?? 0) > 0,
+  })
+  // A fresh operator may start before its hub, and still be waiting to reconnect when Helm returns.
+  attention.forget('hub unreachable')
   const round = await waitForCompletion(cluster, ref, 10 * MINUTE)
   expect(round.status).toMatchObject({ roundProgress: '4/4', modelVersion: 'v2', baseVersion: 1 })
   expect(round.status?.history?.map((entry) => entry.round)).toEqual([4, 3, 2, 1])
