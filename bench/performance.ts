@@ -272,7 +272,7 @@ export const PERFORMANCE: Page = {
         '% or more. With 2,000 pods, clients logged hundreds of stalls and stream errors, but all updates ' +
         'arrived. ' +
         'Rounds with 1,000 participants reuse running pods. The idle figure includes token reviews and ' +
-        'reconnections at their normal rates.',
+        'reconnections at their normal rates. The memory per agent includes garbage, and it varies as much as the times.',
     },
     sites: {
       text:
