@@ -7,8 +7,6 @@ import type { Cluster } from '#e2e/cluster/cluster.ts'
 export interface AttentionLog extends Disposable {
   /** Each text is prefixed with its kind, as in "EdgeModel: pi-3 is offline". An empty column yields only the kind. */
   readonly texts: ReadonlySet<string>
-  /** Removes the texts that contain `part`. They are recorded again if they reappear. */
-  forget(part: string): void
 }
 
 export function watchAttention({ kubeconfig }: Cluster, namespace: string): AttentionLog {
@@ -22,9 +20,6 @@ export function watchAttention({ kubeconfig }: Cluster, namespace: string): Atte
   })
   return {
     texts,
-    forget: (part) => {
-      for (const text of texts) if (text.includes(part)) texts.delete(text)
-    },
     [Symbol.dispose]: () => {
       for (const child of children) child.kill()
     },

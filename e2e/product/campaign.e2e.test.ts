@@ -6,8 +6,8 @@ import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { watchAttention } from './attention.ts'
-import { deleteNamespace, EXAMPLE, startCampaign } from './campaign-namespace.ts'
-import { waitForCompletion, waitForRollout, waitForRound } from './campaign-status.ts'
+import { deleteNamespace, deployModel, EXAMPLE, startCampaign } from './campaign-namespace.ts'
+import { waitForCompletion, waitForRollout } from './campaign-status.ts'
 import { copyDataToNodes, type LabelledSample } from './example.ts'
 import { predictClasses } from './inference.ts'
 import { edgeNodes, listObjects } from './install.ts'
@@ -26,7 +26,19 @@ beforeAll(async () => {
   cluster = await clusterUp(silentProgress, CLUSTER)
   await productUp(cluster, silentProgress, CPU_REQUESTS)
   test = await copyDataToNodes(cluster, EXAMPLE, 1)
+  await waitForHubConnections()
 }, 60 * MINUTE)
+
+/**
+ * Helm returns when the pods are ready, but an operator or agent that started before the hub may still be waiting to
+ * reconnect. A model rolls out only when all of them have reached the hub.
+ */
+async function waitForHubConnections(): Promise<void> {
+  const ref = { namespace: 'e2e-warm-up', name: EXAMPLE }
+  await deployModel(cluster, ref.namespace)
+  await waitForRollout(cluster, ref, 3 * MINUTE)
+  await deleteNamespace(cluster, ref.namespace)
+}
 
 afterAll(() => clusterDown(silentProgress, CLUSTER.name), 10 * MINUTE)
 
@@ -34,13 +46,6 @@ it('trains from manifests, serves predictions on every edge node and leaves noth
   const ref = { namespace: 'e2e-main', name: EXAMPLE }
   using attention = watchAttention(cluster, ref.namespace)
   await startCampaign(cluster, ref.namespace, deterministicSpec(cluster))
-  await waitForRound(cluster, ref, {
-    what: 'its first finished round',
-    timeoutMs: 10 * MINUTE,
-    when: ({ history }) => (history?.length ?? 0) > 0,
-  })
-  // A fresh operator may start before its hub, and still be waiting to reconnect when Helm returns.
-  attention.forget('hub unreachable')
   const round = await waitForCompletion(cluster, ref, 10 * MINUTE)
   expect(round.status).toMatchObject({ roundProgress: '4/4', modelVersion: 'v2', baseVersion: 1 })
   expect(round.status?.history?.map((entry) => entry.round)).toEqual([4, 3, 2, 1])
@@ -48,9 +53,7 @@ it('trains from manifests, serves predictions on every edge node and leaves noth
   expect(accuracies[0]).toBeGreaterThan(0.85)
   const model = await waitForRollout(cluster, ref, 3 * MINUTE, 'v2')
   expect(model.status?.updated).toBe('4/4')
-  // The agents of a fresh installation may not have connected when the test begins.
-  const texts = [...attention.texts].filter((text) => !text.includes('no agent has connected'))
-  expect(texts.sort()).toEqual(['DeviceProfile', 'EdgeModel', 'FederatedRound'])
+  expect([...attention.texts].sort()).toEqual(['DeviceProfile', 'EdgeModel', 'FederatedRound'])
   const samples = test.slice(0, 200)
   for (const node of edgeNodes(cluster)) {
     const prediction = await predictClasses(
