@@ -1,9 +1,10 @@
 /*
  * Imports public .tflite files, fine-tunes the int8 models of MLPerf Tiny on four nodes, and runs the results in LiteRT
  * and TensorFlow Lite Micro. TRIBUTARY_BENCH_MEDIA is as for bench/first-run, which credits the data.
- * TRIBUTARY_BENCH_TFLITE names a directory of .tflite files, each named PARENT-DIRECTORY_NAME. The recorded ones are from
- * the GitHub repositories mlcommons/tiny, tensorflow/tflite-micro, tensorflow/examples, google-ai-edge/mediapipe,
- * breizhn/DTLN, esphome/micro-wake-word-models and kinivi/hand-gesture-recognition-mediapipe.
+ * TRIBUTARY_BENCH_TFLITE names a directory of .tflite files, each named PARENT-DIRECTORY_NAME. The recorded ones are all
+ * such files, outside directories named testdata or integration_tests, in the GitHub repositories mlcommons/tiny,
+ * tensorflow/tflite-micro, tensorflow/examples, google-ai-edge/mediapipe, breizhn/DTLN, esphome/micro-wake-word-models
+ * and kinivi/hand-gesture-recognition-mediapipe.
  * node bench/quantized/main.ts [--out FILE]
  */
 import { execFile } from 'node:child_process'
