@@ -68,6 +68,26 @@ it("counts a replaced version's memory as free once that version is unloaded", a
   expect(assertPossible).not.toThrow()
 })
 
+it('does not call a request too large because of the garbage of a model load', async () => {
+  const { process, budget } = start()
+  process.garbageMib = 400
+  await budget.whileLoading(100 * MIB, async () => Promise.resolve((process.garbageMib = 200)))
+  expect(() => budget.open().assertPossible(400 * MIB)).not.toThrow()
+  expect(() => budget.open().assertPossible(401 * MIB)).toThrow('the limit is 400 MiB')
+})
+
+it('does not call a request too large because another one was running during a model load', async () => {
+  const { process, budget, reserve } = start()
+  const earlier = budget.open()
+  earlier.add(100 * MIB)
+  process.usedMib += 100
+  await budget.whileLoading(0, async () => Promise.resolve())
+  expect([reserve(400), reserve(401)]).toEqual([503, 413])
+  earlier.shrinkTo(0)
+  process.usedMib -= 100
+  expect(reserve(400)).toBe(200)
+})
+
 it.each([
   { json: '{"a":[[1]]} rest', want: { end: 11, depth: 3, isClosed: true } },
   { json: '{"a":"[[\\"[{"}', want: { end: 14, depth: 1, isClosed: true } },

@@ -114,6 +114,8 @@ export class RequestBudget {
     } finally {
       this.#loadingBytes -= bytes
       this.#idleBytes = this.#probe.usedBytes()
+      // The load has left garbage of unknown size.
+      this.#lastGcAtMs = -Infinity
     }
   }
 
@@ -121,10 +123,7 @@ export class RequestBudget {
     const total = reserved + bytes
     if (total <= SMALL_BYTES && this.#reservedBySmall + bytes <= this.#smallPoolBytes) return
     // The request's earlier reservation is already part of the measured usage; do not count it twice.
-    if (this.#fits(bytes - reserved, heapBytes)) return
-    const isDue = performance.now() - this.#lastGcAtMs >= COLLECT_INTERVAL_MS
-    if (isDue || this.#garbageBytes >= GC_THRESHOLD_BYTES) this.#collect()
-    if (this.#fits(bytes - reserved, heapBytes)) return
+    if (this.#holdsWithoutGarbage(() => this.#fits(bytes - reserved, heapBytes))) return
     this.#assertPossible(total, heapBytes)
     const message = `not enough free memory for this request (about ${formatMiB(total, 'ceil')}); retry, or send a smaller batch`
     throw new HttpError(503, message)
@@ -132,17 +131,30 @@ export class RequestBudget {
 
   #assertPossible(bytes: number, heapBytes: number): void {
     if (bytes <= SMALL_BYTES) return
-    // The last measurement may include a version that has since been unloaded.
-    this.#measure()
-    const maxBytes = Math.max(SMALL_BYTES, this.#usableBytes - this.#idleBytes)
+    const mayFit = this.#holdsWithoutGarbage(() => this.#mayFitAlone(bytes))
     const { limitBytes } = this.#probe.heap()
-    if (bytes <= maxBytes && heapBytes <= limitBytes) return
-    const [needed, limit] = bytes > maxBytes ? [bytes, maxBytes] : [heapBytes, limitBytes]
+    if (mayFit && heapBytes <= limitBytes) return
+    const maxBytes = Math.max(SMALL_BYTES, this.#usableBytes - this.#idleBytes)
+    const [needed, limit] = mayFit ? [heapBytes, limitBytes] : [bytes, maxBytes]
     const remedy = 'send a smaller batch, or raise agent.resources.limits.memory'
     throw new HttpError(
       413,
       `the request needs about ${formatMiB(needed, 'ceil')} of memory, the limit is ${formatMiB(limit, 'ceil')}; ${remedy}`,
     )
+  }
+
+  /** Clients do not repeat a request after 413, so this assumes that running requests will free all they reserved. */
+  #mayFitAlone(bytes: number): boolean {
+    const withoutRequests = Math.max(0, this.#measure() - this.#reserved)
+    return bytes <= this.#usableBytes - Math.min(this.#idleBytes, withoutRequests)
+  }
+
+  /** If `check` fails, tries it again after a garbage collection, unless a recent one has left little to free. */
+  #holdsWithoutGarbage(check: () => boolean): boolean {
+    if (check()) return true
+    const isDue = performance.now() - this.#lastGcAtMs >= COLLECT_INTERVAL_MS
+    if (isDue || this.#garbageBytes >= GC_THRESHOLD_BYTES) this.#collect()
+    return check()
   }
 
   #fits(bytes: number, heapBytes: number): boolean {
