@@ -221,7 +221,8 @@ export const RELIABILITY: Page = {
     'agent-load': {
       text:
         'An agent limited to 512 MiB receives malformed, oversized and stalled requests, separately and then ' +
-        'mixed for ten minutes, alongside a well-behaved client.',
+        'mixed for ten minutes, alongside a well-behaved client. Two valid requests need nearly all of its memory. ' +
+        'They must succeed alone, but may get status 413 in the mix, where a second model is loaded.',
     },
     models: {
       text:

@@ -15,6 +15,8 @@ export interface Case {
   readonly run: (port: number) => Promise<string[]>
   /** The case waits for a timeout, so the short test run skips it. */
   readonly isSlow?: boolean
+  /** The request needs nearly all of the agent's memory. It must fit at first, but need not fit beside a second model. */
+  readonly isAtLimit?: boolean
 }
 
 function withData(images: number, data: string): Buffer {
@@ -98,13 +100,15 @@ function nonFiniteForJson(): Payload {
 }
 
 const VALID = ['200', '503']
-const ANY_SIZE = ['200', '413', '503']
+export const ANY_SIZE = ['200', '413', '503']
 const INVALID = ['400', '413', '503']
 
 export const CASES: readonly Case[] = [
   requestCase('16 MiB of JSON, pixels with four digits', VALID, () => buildImageRequest(16 * MIB, '0.1234')),
-  requestCase('8 MiB of JSON, pixels of one digit', VALID, () => buildImageRequest(8 * MIB, '0')),
-  requestCase('16 MiB in binary', VALID, () => ({ body: Buffer.alloc(5_349 * PIXELS * 4), headers: RAW })),
+  ...[
+    requestCase('8 MiB of JSON, pixels of one digit', VALID, () => buildImageRequest(8 * MIB, '0')),
+    requestCase('16 MiB in binary', VALID, () => ({ body: Buffer.alloc(5_349 * PIXELS * 4), headers: RAW })),
+  ].map((each) => ({ ...each, isAtLimit: true })),
   requestCase('16 MiB of JSON, pixels of one digit', ANY_SIZE, () => buildImageRequest(16 * MIB, '0')),
   requestCase('16 requests of 6 MB at once', VALID, () => buildImageRequest(6e6, '0'), 16),
   stallCase('10 aborted uploads', 10, () => [

@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { slowModel } from '#edge-agent/testing/published-models.ts'
 
 import { LimitedAgent } from './agent.ts'
-import { type Case, CASES, VALID_PAYLOAD } from './cases.ts'
+import { ANY_SIZE, type Case, CASES, VALID_PAYLOAD } from './cases.ts'
 import { send } from './clients.ts'
 
 const GOOD_PAUSE_MS = 50
@@ -99,10 +99,11 @@ export async function loadAgent({ seconds, print = () => {} }: LoadOptions): Pro
 
 /** Runs two cases at a time, with different pairs in each cycle. */
 async function runMixedTraffic(run: (each: Case) => Promise<void>, seconds: number): Promise<void> {
+  const cases = CASES.map((each) => (each.isAtLimit ? { ...each, allowed: ANY_SIZE } : each))
   const end = performance.now() + seconds * 1000
   for (let turn = 0; performance.now() < end; turn++) {
-    const indices = [turn, turn + 1 + Math.floor(turn / CASES.length)]
-    await Promise.all(indices.flatMap((index) => CASES[index % CASES.length] ?? []).map(run))
+    const indices = [turn, turn + 1 + Math.floor(turn / cases.length)]
+    await Promise.all(indices.flatMap((index) => cases[index % cases.length] ?? []).map(run))
     await delay(CASE_PAUSE_MS)
   }
 }
