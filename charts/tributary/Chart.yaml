@@ -3,8 +3,8 @@ apiVersion: v2
 name: tributary
 description: Federated learning as a Kubernetes resource
 type: application
-version: 0.6.0
-appVersion: 0.6.0
+version: 0.7.0
+appVersion: 0.7.0
 kubeVersion: ">=1.30.0-0"
 keywords:
   - federated-learning

@@ -19,9 +19,18 @@ export const WITH_PRIVACY = 'bb4b2210'
 export const WITH_SITES = '6d258d04'
 /** 0.5.0, the first release that trains boosted trees. */
 export const WITH_TREES = 'c7fb7791'
+/** 0.6.0, the first release whose sites collect readings. */
+export const WITH_PLANTS = '5eb112271'
 
 /** Every release that must stay compatible, oldest first. Commits identify them, because two of them report 0.2.0. */
-export const RELEASES = [FIRST_RELEASE, BEFORE_PRIVACY, WITH_PRIVACY, WITH_SITES, WITH_TREES] as const
+export const RELEASES = [
+  FIRST_RELEASE,
+  BEFORE_PRIVACY,
+  WITH_PRIVACY,
+  WITH_SITES,
+  WITH_TREES,
+  WITH_PLANTS,
+] as const
 export type Release = (typeof RELEASES)[number]
 
 export const VERSIONS: Record<Release, string> = {
@@ -30,6 +39,7 @@ export const VERSIONS: Record<Release, string> = {
   [WITH_PRIVACY]: '0.3.0',
   [WITH_SITES]: '0.4.0',
   [WITH_TREES]: '0.5.0',
+  [WITH_PLANTS]: '0.6.0',
 }
 
 /** `make test` runs the programs of this release only, and `make faults` runs those of the others. */
