@@ -1,10 +1,10 @@
 // Converts the zod schemas to CustomResourceDefinitions. The API server accepts only structural schemas:
 // definition.test.ts checks for unsupported keywords, and the cluster test has a real server compile the CEL rules.
 import * as z from 'zod'
+import { buildImmutableRules } from './common/immutable.ts'
 import { GROUP, VERSION } from './common/names.ts'
 import { validations } from './common/rules.ts'
 import type { Kind } from './kinds.ts'
-import { buildImmutableRules } from './releases/immutable.ts'
 
 /** Converts a zod schema to a structural OpenAPI schema, including all defaults and descriptions. */
 export function openApiSchema(shape: z.ZodType): Record<string, unknown> {
@@ -62,7 +62,7 @@ const INITIAL_STATUS = { observedGeneration: -1 }
 
 export function customResourceDefinition(kind: Kind): Record<string, unknown> {
   const spec = openApiSchema(kind.spec)
-  const rules = [...(kind.rules ?? []), ...buildImmutableRules(kind.kind, spec, kind.immutable)]
+  const rules = [...(kind.rules ?? []), ...buildImmutableRules(kind.kind, kind.immutable)]
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',

@@ -8,7 +8,6 @@ import {
   FederatedRoundSpec,
   FederatedRoundStatus,
   IMMUTABLE_ROUND_FIELDS,
-  protectionRules,
 } from './federated-round/federated-round.ts'
 import {
   Account,
@@ -16,7 +15,7 @@ import {
   PrivacyBudgetStatus,
   accountRules,
 } from './privacy-budget/privacy-budget.ts'
-import type { ImmutableFields } from './releases/immutable.ts'
+import type { ImmutableFields } from './common/immutable.ts'
 import { SiteSpec, SiteStatus } from './site/site.ts'
 
 export interface PrinterColumn {
@@ -93,7 +92,6 @@ export const KINDS: Kind[] = [
           value: 'self.metadata.name',
         },
       ),
-      ...protectionRules,
     ],
     spec: FederatedRoundSpec,
     immutable: IMMUTABLE_ROUND_FIELDS,

@@ -1,65 +1,37 @@
+// The additions here are made up, because a version need not have any.
 import { expect, it } from 'vitest'
+import type { Addition } from '#crds/releases/additions.ts'
 import { listObstacles } from './obstacles.ts'
 
-const source = { storageUri: 'configmap://model/model.onnx' }
-const round = { modelRef: { name: 'a' }, rounds: 1, training: { loss: { type: 'Huber' } } }
-const list = (kind: string, object: object, release: string) =>
-  listObstacles(kind, { apiVersion: '', kind, metadata: { name: 'a' }, ...object }, release)
+const list = (kind: string, object: object, addition: Addition) =>
+  listObstacles(kind, { apiVersion: '', kind, metadata: { name: 'a' }, ...object }, [addition])
 
-it.each([
-  ['EdgeModel', '0.4.0', [], { spec: { source, outputs: [{ holds: 'Logits' }] } }],
-  ['EdgeModel', '0.3.0', ['spec.outputs[].holds'], { spec: { source, outputs: [{ holds: 'Logits' }] } }],
-  ['EdgeModel', '0.3.0', ['spec.inputs: more entries than 1'], { spec: { inputs: [{}, {}] } }],
-  ['EdgeModel', '0.2.0', ['spec.source: not set'], { spec: {} }],
-  [
-    'EdgeModel',
-    '0.2.0',
-    ['status.format: safetensors'],
-    { spec: { source }, status: { format: 'safetensors' } },
-  ],
-  ['EdgeModel', '0.4.0', [], { status: { parameterCount: 9, versions: [{ parentDigest: 'a' }] } }],
-  [
-    'EdgeModel',
-    '0.4.0',
-    ['status.versions[].parentDigest: a version has trees'],
-    { status: { versions: [{ parentDigest: 'a' }] } },
-  ],
-  ['FederatedRound', '0.2.0', [], { spec: { ...round, evaluation: { split: 'Tail' } } }],
-  [
-    'FederatedRound',
-    '0.3.0',
-    ['spec.evaluation.split: Groups'],
-    { spec: { evaluation: { split: 'Groups' } } },
-  ],
-  ['FederatedRound', '0.4.0', ['spec.trainer.type: Trees'], { spec: { trainer: { type: 'Trees' } } }],
-  ['Site', '0.5.0', ['status.collects: true'], { status: { collects: true } }],
-  ['FederatedRound', '0.5.0', [], { spec: { trainer: { type: 'Trees' } } }],
-  ['EdgeModel', '0.5.0', [], { status: { versions: [{ parentDigest: 'a' }] } }],
-  [
-    'FederatedRound',
-    '0.2.0',
-    ['spec.privacy', 'spec.privacy.guarantee.type: Rows'],
-    { spec: { ...round, privacy: { guarantee: { type: 'Rows' } } } },
-  ],
-  ['DeviceProfile', '0.4.0', ['spec.datasets[].where'], { spec: { datasets: [{}, { where: {} }] } }],
-  ['PrivacyBudget', '0.3.0', [], { account: { formatVersion: 1 } }],
-  ['PrivacyBudget', '0.5.0', [], { account: { entries: [{ knownSpent: 3 }] } }],
-  ['PrivacyBudget', '0.3.0', ['account.formatVersion: 2'], { account: { formatVersion: 2 } }],
-  [
-    'PrivacyBudget',
-    '0.4.0',
-    ['spec.protects: Groups', 'spec.groupBy'],
-    { spec: { protects: 'Groups', groupBy: ['id'] } },
-  ],
-  ['Site', '0.3.0', ['the whole kind'], {}],
-])('finds in a %s that %s does not understand %j', (kind, release, fields, object) => {
-  expect(list(kind, object, release).map(({ field }) => field)).toEqual(fields)
+it.each<[Addition, object, string[]]>([
+  [{ path: '' }, {}, ['the whole kind']],
+  [{ path: 'spec.a' }, { a: false }, ['spec.a']],
+  [{ path: 'spec.a' }, { b: 1 }, []],
+  [{ path: 'spec.a[].b' }, { a: [{}, { b: 1 }] }, ['spec.a[].b']],
+  [{ path: 'spec.a[].b' }, { a: [{}] }, []],
+  [{ path: 'spec.a', default: { b: 1 } }, { a: { b: 1 } }, []],
+  [{ path: 'spec.a', default: { b: 1 } }, { a: { b: 2 } }, ['spec.a']],
+  [{ path: 'spec.a', value: 'New' }, { a: 'New' }, ['spec.a: New']],
+  [{ path: 'spec.a', value: 'New' }, { a: 'Old' }, []],
+  [{ path: 'spec.a.b', optional: true }, { a: {} }, ['spec.a.b: not set']],
+  [{ path: 'spec.a.b', optional: true }, { a: { b: 1 } }, []],
+  [{ path: 'spec.a.b', optional: true }, {}, []],
+  [{ path: 'spec.a', maxItems: 1 }, { a: [1, 2] }, ['spec.a: more entries than 1']],
+  [{ path: 'spec.a', maxItems: 1 }, { a: [1] }, []],
+])('for the addition %j and the spec %j, lists %j', (addition, spec, fields) => {
+  expect(list('EdgeModel', { spec }, addition).map(({ field }) => field)).toEqual(fields)
 })
 
-it.each([
-  ['FederatedRound', 'Delete the campaign', { spec: { ...round, aggregation: { maxSamples: 9 } } }],
-  ['FederatedRound', 'Remove it', { spec: { ...round, participants: { minCharge: '9%' } } }],
-  ['EdgeModel', 'keep its manifest', { spec: { source, outputs: [{ steps: 2 }] } }],
-])('advises for a %s: %s', (kind, advice, object) => {
-  expect(list(kind, object, '0.2.0').map(({ remedy }) => remedy)).toEqual([expect.stringContaining(advice)])
+it.each<[string, Addition, string, object]>([
+  ['FederatedRound', { path: 'spec.training.a' }, 'Delete the campaign', { spec: { training: { a: 1 } } }],
+  ['FederatedRound', { path: 'spec.trainingA' }, 'Remove it', { spec: { trainingA: 1 } }],
+  ['FederatedRound', { path: 'spec.publish', value: 'New' }, 'Change it', { spec: { publish: 'New' } }],
+  ['EdgeModel', { path: 'spec.outputs[].a' }, 'recreate the EdgeModel', { spec: { outputs: [{ a: 1 }] } }],
+  ['PrivacyBudget', { path: 'account.a' }, 'Save the budget with its account', { account: { a: 1 } }],
+  ['DeviceProfile', { path: 'spec.a', optional: true }, 'Set it, or delete the DeviceProfile', { spec: {} }],
+])('advises for a %s with %j: %s', (kind, addition, advice, object) => {
+  expect(list(kind, object, addition).map(({ remedy }) => remedy)).toEqual([expect.stringContaining(advice)])
 })

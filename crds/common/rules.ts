@@ -33,10 +33,6 @@ export const validations = (...rules: Rule[]): { 'x-kubernetes-validations': Rul
   'x-kubernetes-validations': rules,
 })
 
-/** CEL: the object has the field at this path, and an update leaves it as it is. */
-export const isUnchanged = (path: string): string =>
-  `has(self.${path}) && has(oldSelf.${path}) && self.${path} == oldSelf.${path}`
-
 /** For a scalar that every release has. Other immutable fields belong in `immutable` of their kind. */
 export function immutable(kind: string, field: string): Rule {
   return rule(`self.${field} == oldSelf.${field}`, `${field} cannot be changed: create another ${kind}`, {

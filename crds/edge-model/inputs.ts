@@ -149,7 +149,7 @@ const names = (object: string): string =>
   `${object}.inputs.map(i, has(i.columns) ? i.columns.map(c, c.name) : [])`
 
 export const inputsRules = [
-  // Rejects a mere reordering. releases/immutable.ts rejects all other changes.
+  // Rejects a mere reordering. common/immutable.ts rejects all other changes.
   rule(
     `!has(self.inputs) || !has(oldSelf.inputs) || self.inputs != oldSelf.inputs || ${names('self')} == ${names('oldSelf')}`,
     'inputs cannot be changed: create another EdgeModel',

@@ -183,7 +183,7 @@ const classes = (object: string): string =>
   `${object}.outputs.map(o, has(o.classes) ? o.classes.map(c, c) : [])`
 
 export const outputsRules = [
-  // Rejects a mere reordering. releases/immutable.ts rejects all other changes.
+  // Rejects a mere reordering. common/immutable.ts rejects all other changes.
   rule(
     `!has(self.outputs) || !has(oldSelf.outputs) || self.outputs != oldSelf.outputs || ${classes('self')} == ${classes('oldSelf')}`,
     'outputs cannot be changed: create another EdgeModel',

@@ -1,6 +1,6 @@
 // FederatedRound: a campaign that trains or evaluates an EdgeModel, or summarizes data.
 import * as z from 'zod'
-import type { ImmutableFields } from '../releases/immutable.ts'
+import type { ImmutableFields } from '../common/immutable.ts'
 import { Aggregation, aggregationRules } from './aggregation.ts'
 import { Hierarchy, hierarchyRules } from './hierarchy.ts'
 import { LateUpdates, lateUpdatesRules } from './late-updates.ts'
@@ -9,7 +9,7 @@ import { Participants, participantsRules } from './participants.ts'
 import { Personalization } from './personalization.ts'
 import { Privacy } from './privacy.ts'
 import { privacyRules } from './privacy-rules.ts'
-import { isUnchanged, type Rule, rule, seconds, validations } from '../common/rules.ts'
+import { rule, seconds, validations } from '../common/rules.ts'
 import { Survey } from './survey.ts'
 import { Task, taskRules } from './task.ts'
 import { Trainer, trainerRules } from './trainer.ts'
@@ -209,42 +209,6 @@ export const IMMUTABLE_ROUND_FIELDS: ImmutableFields = {
   task: keepsDefault('task', 'Training'),
   trainer: keepsDefault('trainer', 'Builtin'),
 }
-
-/**
- * Earlier rounds ran without the protection, and a finished campaign would claim one that it never had. Removing one
- * would allow a second value, while a budget's account still has the noise of the first.
- */
-const presenceRules = ['privacy', 'aggregation.clipping', 'aggregation.maxSamples'].flatMap((field) => {
-  const at = { fieldPath: `.spec.${field}` }
-  // As with every rule for an immutable field, an update that leaves the field alone passes.
-  const unchanged = isUnchanged(`spec.${field.split('.')[0] ?? ''}`)
-  return [
-    rule(
-      `(${unchanged}) || !has(self.spec.${field}) || has(oldSelf.spec.${field}) || !has(oldSelf.status) || !has(oldSelf.status.round) || oldSelf.status.round == 0`,
-      `${field} cannot be added after the first round has begun: create another FederatedRound`,
-      at,
-    ),
-    rule(
-      `(${unchanged}) || has(self.spec.${field}) || !has(oldSelf.spec.${field})`,
-      `${field} cannot be removed: create another FederatedRound`,
-      at,
-    ),
-  ]
-})
-
-const ROWS = 'spec.privacy.guarantee.rows'
-const hasRows = (root: string): string =>
-  `has(${root}.spec.privacy) && has(${root}.spec.privacy.guarantee) && has(${root}.${ROWS})`
-
-export const protectionRules: Rule[] = [
-  ...presenceRules,
-  // A rollback drops samplingRate and groupBy together. Adding or removing groupBy alone would change the unit.
-  rule(
-    `(${isUnchanged('spec.privacy')}) || !(${hasRows('self')} && ${hasRows('oldSelf')}) || !has(oldSelf.${ROWS}.samplingRate) || has(self.${ROWS}.groupBy) == has(oldSelf.${ROWS}.groupBy)`,
-    'groupBy cannot be added or removed, because that changes the protected unit: create another FederatedRound',
-    { fieldPath: `.${ROWS}.groupBy` },
-  ),
-]
 
 function keepsDefault(field: string, type: string): string {
   const isDefault = (root: string): string =>

@@ -1,11 +1,12 @@
-// What each release added to the schemas. `make generate-additions` derives the table from the recorded surfaces.
+// What this version adds to the schemas of the previous release. `make generate-additions` derives the table.
 import table from '../generated/additions.json' with { type: 'json' }
 
-/** One thing that the CRD of every earlier release lacks. With only a path, it is the field itself. */
+/** One thing that the CRD of the previous release lacks. Without `value`, `optional` and `maxItems`, it is the field itself. */
 export interface Addition {
-  readonly since: string
   /** Such as `spec.outputs[].holds`. Empty for a whole kind. */
   readonly path: string
+  /** What the API server fills in for a new field. */
+  readonly default?: unknown
   /** A new value of an enum. */
   readonly value?: string
   /** The field was required before. */
@@ -14,11 +15,7 @@ export interface Addition {
   readonly maxItems?: number
 }
 
-/** The versions of all releases, oldest first, without the working version. */
-export const RELEASED_VERSIONS: readonly string[] = table.releases
+export const PREVIOUS_RELEASE: string = table.previousRelease
 
 export const listAdditions = (kind: string): readonly Addition[] =>
   (table.kinds as Record<string, Addition[]>)[kind] ?? []
-
-export const isNewField = ({ value, optional, maxItems }: Addition): boolean =>
-  (value ?? optional ?? maxItems) === undefined

@@ -166,16 +166,6 @@ export const VALID_CHANGES: Change[] = [
     stored: minimalModel({ inputs: WIDE_INPUTS }, 'widest-inputs'),
     change: { revisionHistoryLimit: 7 },
   },
-  {
-    name: 'a field that a rollback dropped from an EdgeModel with the most inputs and columns',
-    stored: minimalModel({ inputs: WIDE_INPUTS }, 'widest-dropped'),
-    change: {
-      inputs: WIDE_INPUTS.map(({ name, columns }) => ({
-        name,
-        columns: columns.map((column) => ({ ...column, size: 2 })),
-      })),
-    },
-  },
   ...VALID_PRIVACY_CHANGES,
   {
     name: 'the source of an EdgeModel',

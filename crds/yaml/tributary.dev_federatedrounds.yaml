@@ -80,359 +80,51 @@ spec:
               message: "metadata.name must have at most 63 characters: training pods are named after it"
               messageExpression: "'\"' + self.metadata.name + '\": metadata.name must have at most 63 characters: training
                 pods are named after it'"
-            - rule: (has(self.spec.privacy) && has(oldSelf.spec.privacy) && self.spec.privacy == oldSelf.spec.privacy) ||
-                !has(self.spec.privacy) || has(oldSelf.spec.privacy) || !has(oldSelf.status) ||
-                !has(oldSelf.status.round) || oldSelf.status.round == 0
-              message: "privacy cannot be added after the first round has begun: create another FederatedRound"
-              fieldPath: .spec.privacy
-            - rule: (has(self.spec.privacy) && has(oldSelf.spec.privacy) && self.spec.privacy == oldSelf.spec.privacy) ||
-                has(self.spec.privacy) || !has(oldSelf.spec.privacy)
-              message: "privacy cannot be removed: create another FederatedRound"
-              fieldPath: .spec.privacy
-            - rule: (has(self.spec.aggregation) && has(oldSelf.spec.aggregation) && self.spec.aggregation ==
-                oldSelf.spec.aggregation) || !has(self.spec.aggregation.clipping) ||
-                has(oldSelf.spec.aggregation.clipping) || !has(oldSelf.status) || !has(oldSelf.status.round)
-                || oldSelf.status.round == 0
-              message: "aggregation.clipping cannot be added after the first round has begun: create another FederatedRound"
-              fieldPath: .spec.aggregation.clipping
-            - rule: (has(self.spec.aggregation) && has(oldSelf.spec.aggregation) && self.spec.aggregation ==
-                oldSelf.spec.aggregation) || has(self.spec.aggregation.clipping) ||
-                !has(oldSelf.spec.aggregation.clipping)
-              message: "aggregation.clipping cannot be removed: create another FederatedRound"
-              fieldPath: .spec.aggregation.clipping
-            - rule: (has(self.spec.aggregation) && has(oldSelf.spec.aggregation) && self.spec.aggregation ==
-                oldSelf.spec.aggregation) || !has(self.spec.aggregation.maxSamples) ||
-                has(oldSelf.spec.aggregation.maxSamples) || !has(oldSelf.status) || !has(oldSelf.status.round)
-                || oldSelf.status.round == 0
-              message: "aggregation.maxSamples cannot be added after the first round has begun: create another
-                FederatedRound"
-              fieldPath: .spec.aggregation.maxSamples
-            - rule: (has(self.spec.aggregation) && has(oldSelf.spec.aggregation) && self.spec.aggregation ==
-                oldSelf.spec.aggregation) || has(self.spec.aggregation.maxSamples) ||
-                !has(oldSelf.spec.aggregation.maxSamples)
-              message: "aggregation.maxSamples cannot be removed: create another FederatedRound"
-              fieldPath: .spec.aggregation.maxSamples
-            - rule: (has(self.spec.privacy) && has(oldSelf.spec.privacy) && self.spec.privacy == oldSelf.spec.privacy) ||
-                !(has(self.spec.privacy) && has(self.spec.privacy.guarantee) &&
-                has(self.spec.privacy.guarantee.rows) && has(oldSelf.spec.privacy) &&
-                has(oldSelf.spec.privacy.guarantee) && has(oldSelf.spec.privacy.guarantee.rows)) ||
-                !has(oldSelf.spec.privacy.guarantee.rows.samplingRate) ||
-                has(self.spec.privacy.guarantee.rows.groupBy) ==
-                has(oldSelf.spec.privacy.guarantee.rows.groupBy)
-              message: "groupBy cannot be added or removed, because that changes the protected unit: create another
-                FederatedRound"
-              fieldPath: .spec.privacy.guarantee.rows.groupBy
             - rule: (has(self.spec.modelRef) && has(oldSelf.spec.modelRef) && self.spec.modelRef == oldSelf.spec.modelRef)
-                || ((has(self.spec.modelRef) == has(oldSelf.spec.modelRef)) && (!has(self.spec.modelRef) ||
-                !has(oldSelf.spec.modelRef) || self.spec.modelRef == oldSelf.spec.modelRef))
+                || (!has(self.spec.modelRef) && !has(oldSelf.spec.modelRef))
               message: "modelRef cannot be changed: create another FederatedRound"
               fieldPath: .spec.modelRef
             - rule: (has(self.spec.dataset) && has(oldSelf.spec.dataset) && self.spec.dataset == oldSelf.spec.dataset) ||
-                ((has(self.spec.dataset) == has(oldSelf.spec.dataset)) && (!has(self.spec.dataset) ||
-                !has(oldSelf.spec.dataset) || self.spec.dataset == oldSelf.spec.dataset))
+                (!has(self.spec.dataset) && !has(oldSelf.spec.dataset))
               message: "dataset cannot be changed: create another FederatedRound"
               fieldPath: .spec.dataset
             - rule: (has(self.spec.training) && has(oldSelf.spec.training) && self.spec.training == oldSelf.spec.training)
-                || ((has(self.spec.training) == has(oldSelf.spec.training)) && (!has(self.spec.training) ||
-                !has(oldSelf.spec.training) || has(self.spec.training.loss) ==
-                has(oldSelf.spec.training.loss)) && (!has(self.spec.training) || !has(oldSelf.spec.training)
-                || !has(self.spec.training.loss) || !has(oldSelf.spec.training.loss) ||
-                has(self.spec.training.loss.type) == has(oldSelf.spec.training.loss.type)) &&
-                (!has(self.spec.training) || !has(oldSelf.spec.training) || !has(self.spec.training.loss) ||
-                !has(oldSelf.spec.training.loss) || !has(self.spec.training.loss.type) ||
-                !has(oldSelf.spec.training.loss.type) || self.spec.training.loss.type ==
-                oldSelf.spec.training.loss.type) && (!has(self.spec.training) || !has(oldSelf.spec.training)
-                || !has(self.spec.training.loss) || !has(oldSelf.spec.training.loss) ||
-                has(self.spec.training.loss.huber) == has(oldSelf.spec.training.loss.huber)) &&
-                (!has(self.spec.training) || !has(oldSelf.spec.training) || !has(self.spec.training.loss) ||
-                !has(oldSelf.spec.training.loss) || !has(self.spec.training.loss.huber) ||
-                !has(oldSelf.spec.training.loss.huber) || self.spec.training.loss.huber ==
-                oldSelf.spec.training.loss.huber) && (!has(self.spec.training) || !has(oldSelf.spec.training)
-                || !has(self.spec.training.loss) || !has(oldSelf.spec.training.loss) ||
-                has(self.spec.training.loss.model) || !has(oldSelf.spec.training.loss.model) ||
-                (has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c,
-                c.reason == 'HubRejected'))) && (!has(self.spec.training) || !has(oldSelf.spec.training) ||
-                !has(self.spec.training.loss) || !has(oldSelf.spec.training.loss) ||
-                !has(self.spec.training.loss.model) || !has(oldSelf.spec.training.loss.model) ||
-                self.spec.training.loss.model == oldSelf.spec.training.loss.model) &&
-                (!has(self.spec.training) || !has(oldSelf.spec.training) || has(self.spec.training.optimizer)
-                == has(oldSelf.spec.training.optimizer)) && (!has(self.spec.training) ||
-                !has(oldSelf.spec.training) || !has(self.spec.training.optimizer) ||
-                !has(oldSelf.spec.training.optimizer) || self.spec.training.optimizer ==
-                oldSelf.spec.training.optimizer) && (!has(self.spec.training) || !has(oldSelf.spec.training)
-                || has(self.spec.training.schedule) == has(oldSelf.spec.training.schedule)) &&
-                (!has(self.spec.training) || !has(oldSelf.spec.training) || !has(self.spec.training.schedule)
-                || !has(oldSelf.spec.training.schedule) || self.spec.training.schedule ==
-                oldSelf.spec.training.schedule) && (!has(self.spec.training) || !has(oldSelf.spec.training) ||
-                has(self.spec.training.epochs) == has(oldSelf.spec.training.epochs)) &&
-                (!has(self.spec.training) || !has(oldSelf.spec.training) || !has(self.spec.training.epochs) ||
-                !has(oldSelf.spec.training.epochs) || self.spec.training.epochs ==
-                oldSelf.spec.training.epochs) && (!has(self.spec.training) || !has(oldSelf.spec.training) ||
-                has(self.spec.training.classWeights) || !has(oldSelf.spec.training.classWeights) ||
-                (has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c,
-                c.reason == 'HubRejected'))) && (!has(self.spec.training) || !has(oldSelf.spec.training) ||
-                !has(self.spec.training.classWeights) || !has(oldSelf.spec.training.classWeights) ||
-                self.spec.training.classWeights == oldSelf.spec.training.classWeights) &&
-                (!has(self.spec.training) || !has(oldSelf.spec.training) ||
-                has(self.spec.training.storeClassWeights) || !has(oldSelf.spec.training.storeClassWeights) ||
-                (has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c,
-                c.reason == 'HubRejected'))) && (!has(self.spec.training) || !has(oldSelf.spec.training) ||
-                !has(self.spec.training.storeClassWeights) || !has(oldSelf.spec.training.storeClassWeights) ||
-                self.spec.training.storeClassWeights == oldSelf.spec.training.storeClassWeights) &&
-                (!has(self.spec.training) || !has(oldSelf.spec.training) ||
-                has(self.spec.training.augmentation) || !has(oldSelf.spec.training.augmentation) ||
-                (has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c,
-                c.reason == 'HubRejected'))) && (!has(self.spec.training) || !has(oldSelf.spec.training) ||
-                !has(self.spec.training.augmentation) || !has(oldSelf.spec.training.augmentation) ||
-                self.spec.training.augmentation == oldSelf.spec.training.augmentation) &&
-                (!has(self.spec.training) || !has(oldSelf.spec.training) ||
-                has(self.spec.training.gradientClipping) == has(oldSelf.spec.training.gradientClipping)) &&
-                (!has(self.spec.training) || !has(oldSelf.spec.training) ||
-                !has(self.spec.training.gradientClipping) || !has(oldSelf.spec.training.gradientClipping) ||
-                self.spec.training.gradientClipping == oldSelf.spec.training.gradientClipping) &&
-                (!has(self.spec.training) || !has(oldSelf.spec.training) || has(self.spec.training.output) ==
-                has(oldSelf.spec.training.output)) && (!has(self.spec.training) || !has(oldSelf.spec.training)
-                || !has(self.spec.training.output) || !has(oldSelf.spec.training.output) ||
-                self.spec.training.output == oldSelf.spec.training.output) && (!has(self.spec.training) ||
-                !has(oldSelf.spec.training) || has(self.spec.training.frozenParameters) ==
-                has(oldSelf.spec.training.frozenParameters)) && (!has(self.spec.training) ||
-                !has(oldSelf.spec.training) || !has(self.spec.training.frozenParameters) ||
-                !has(oldSelf.spec.training.frozenParameters) || self.spec.training.frozenParameters ==
-                oldSelf.spec.training.frozenParameters) && (!has(self.spec.training) ||
-                !has(oldSelf.spec.training) || has(self.spec.training.adapters) ||
-                !has(oldSelf.spec.training.adapters) || (has(oldSelf.status) && has(oldSelf.status.conditions)
-                && oldSelf.status.conditions.exists(c, c.reason == 'HubRejected'))) &&
-                (!has(self.spec.training) || !has(oldSelf.spec.training) || !has(self.spec.training.adapters)
-                || !has(oldSelf.spec.training.adapters) || self.spec.training.adapters ==
-                oldSelf.spec.training.adapters) && (!has(self.spec.training) || !has(oldSelf.spec.training) ||
-                has(self.spec.training.memoryLimit) == has(oldSelf.spec.training.memoryLimit)) &&
-                (!has(self.spec.training) || !has(oldSelf.spec.training) ||
-                !has(self.spec.training.memoryLimit) || !has(oldSelf.spec.training.memoryLimit) ||
-                self.spec.training.memoryLimit == oldSelf.spec.training.memoryLimit) &&
-                (!has(self.spec.training) || !has(oldSelf.spec.training) || has(self.spec.training.batchSize)
-                == has(oldSelf.spec.training.batchSize)) && (!has(self.spec.training) ||
-                !has(oldSelf.spec.training) || !has(self.spec.training.batchSize) ||
-                !has(oldSelf.spec.training.batchSize) || self.spec.training.batchSize ==
-                oldSelf.spec.training.batchSize) && (!has(self.spec.training) || !has(oldSelf.spec.training)
-                || has(self.spec.training.threads) == has(oldSelf.spec.training.threads)) &&
-                (!has(self.spec.training) || !has(oldSelf.spec.training) || !has(self.spec.training.threads)
-                || !has(oldSelf.spec.training.threads) || self.spec.training.threads ==
-                oldSelf.spec.training.threads) && (!has(self.spec.training) || !has(oldSelf.spec.training) ||
-                has(self.spec.training.device) || !has(oldSelf.spec.training.device) || (has(oldSelf.status)
-                && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
-                'HubRejected'))) && (!has(self.spec.training) || !has(oldSelf.spec.training) ||
-                !has(self.spec.training.device) || !has(oldSelf.spec.training.device) ||
-                self.spec.training.device == oldSelf.spec.training.device) && (!has(self.spec.training) ||
-                !has(oldSelf.spec.training) || has(self.spec.training.seed) ==
-                has(oldSelf.spec.training.seed)) && (!has(self.spec.training) || !has(oldSelf.spec.training)
-                || !has(self.spec.training.seed) || !has(oldSelf.spec.training.seed) ||
-                self.spec.training.seed == oldSelf.spec.training.seed))
+                || (!has(self.spec.training) && !has(oldSelf.spec.training))
               message: "training cannot be changed: create another FederatedRound"
               fieldPath: .spec.training
             - rule: (has(self.spec.evaluation) && has(oldSelf.spec.evaluation) && self.spec.evaluation ==
-                oldSelf.spec.evaluation) || ((has(self.spec.evaluation) == has(oldSelf.spec.evaluation)) &&
-                (!has(self.spec.evaluation) || !has(oldSelf.spec.evaluation) ||
-                has(self.spec.evaluation.holdoutFraction) == has(oldSelf.spec.evaluation.holdoutFraction)) &&
-                (!has(self.spec.evaluation) || !has(oldSelf.spec.evaluation) ||
-                !has(self.spec.evaluation.holdoutFraction) || !has(oldSelf.spec.evaluation.holdoutFraction) ||
-                self.spec.evaluation.holdoutFraction == oldSelf.spec.evaluation.holdoutFraction) &&
-                (!has(self.spec.evaluation) || !has(oldSelf.spec.evaluation) ||
-                has(self.spec.evaluation.split) == has(oldSelf.spec.evaluation.split)) &&
-                (!has(self.spec.evaluation) || !has(oldSelf.spec.evaluation) ||
-                !has(self.spec.evaluation.split) || !has(oldSelf.spec.evaluation.split) ||
-                self.spec.evaluation.split == oldSelf.spec.evaluation.split) && (!has(self.spec.evaluation) ||
-                !has(oldSelf.spec.evaluation) || has(self.spec.evaluation.metrics) ||
-                !has(oldSelf.spec.evaluation.metrics) || (has(oldSelf.status) &&
-                has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
-                'HubRejected'))) && (!has(self.spec.evaluation) || !has(oldSelf.spec.evaluation) ||
-                !has(self.spec.evaluation.metrics) || !has(oldSelf.spec.evaluation.metrics) ||
-                self.spec.evaluation.metrics == oldSelf.spec.evaluation.metrics) &&
-                (!has(self.spec.evaluation) || !has(oldSelf.spec.evaluation) ||
-                has(self.spec.evaluation.deadlineSeconds) == has(oldSelf.spec.evaluation.deadlineSeconds)) &&
-                (!has(self.spec.evaluation) || !has(oldSelf.spec.evaluation) ||
-                !has(self.spec.evaluation.deadlineSeconds) || !has(oldSelf.spec.evaluation.deadlineSeconds) ||
-                self.spec.evaluation.deadlineSeconds == oldSelf.spec.evaluation.deadlineSeconds))
+                oldSelf.spec.evaluation) || (!has(self.spec.evaluation) && !has(oldSelf.spec.evaluation))
               message: "evaluation cannot be changed: create another FederatedRound"
               fieldPath: .spec.evaluation
             - rule: (has(self.spec.aggregation) && has(oldSelf.spec.aggregation) && self.spec.aggregation ==
-                oldSelf.spec.aggregation) || ((has(self.spec.aggregation) == has(oldSelf.spec.aggregation)) &&
-                (!has(self.spec.aggregation) || !has(oldSelf.spec.aggregation) ||
-                has(self.spec.aggregation.strategy) == has(oldSelf.spec.aggregation.strategy)) &&
-                (!has(self.spec.aggregation) || !has(oldSelf.spec.aggregation) ||
-                !has(self.spec.aggregation.strategy) || !has(oldSelf.spec.aggregation.strategy) ||
-                self.spec.aggregation.strategy == oldSelf.spec.aggregation.strategy) &&
-                (!has(self.spec.aggregation) || !has(oldSelf.spec.aggregation) ||
-                has(self.spec.aggregation.clipping) || !has(oldSelf.spec.aggregation.clipping) ||
-                (has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c,
-                c.reason == 'HubRejected'))) && (!has(self.spec.aggregation) || !has(oldSelf.spec.aggregation)
-                || !has(self.spec.aggregation.clipping) || !has(oldSelf.spec.aggregation.clipping) ||
-                self.spec.aggregation.clipping == oldSelf.spec.aggregation.clipping) &&
-                (!has(self.spec.aggregation) || !has(oldSelf.spec.aggregation) ||
-                has(self.spec.aggregation.maxSamples) || !has(oldSelf.spec.aggregation.maxSamples) ||
-                (has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c,
-                c.reason == 'HubRejected'))) && (!has(self.spec.aggregation) || !has(oldSelf.spec.aggregation)
-                || !has(self.spec.aggregation.maxSamples) || !has(oldSelf.spec.aggregation.maxSamples) ||
-                self.spec.aggregation.maxSamples == oldSelf.spec.aggregation.maxSamples))
+                oldSelf.spec.aggregation) || (!has(self.spec.aggregation) && !has(oldSelf.spec.aggregation))
               message: "aggregation cannot be changed: create another FederatedRound"
               fieldPath: .spec.aggregation
             - rule: (has(self.spec.privacy) && has(oldSelf.spec.privacy) && self.spec.privacy == oldSelf.spec.privacy) ||
-                ((has(self.spec.privacy) || !has(oldSelf.spec.privacy) || (has(oldSelf.status) &&
-                has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
-                'HubRejected'))) && (!has(self.spec.privacy) || !has(oldSelf.spec.privacy) ||
-                has(self.spec.privacy.guarantee) == has(oldSelf.spec.privacy.guarantee)) &&
-                (!has(self.spec.privacy) || !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
-                !has(oldSelf.spec.privacy.guarantee) || has(self.spec.privacy.guarantee.type) ==
-                has(oldSelf.spec.privacy.guarantee.type)) && (!has(self.spec.privacy) ||
-                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
-                !has(oldSelf.spec.privacy.guarantee) || !has(self.spec.privacy.guarantee.type) ||
-                !has(oldSelf.spec.privacy.guarantee.type) || self.spec.privacy.guarantee.type ==
-                oldSelf.spec.privacy.guarantee.type) && (!has(self.spec.privacy) || !has(oldSelf.spec.privacy)
-                || !has(self.spec.privacy.guarantee) || !has(oldSelf.spec.privacy.guarantee) ||
-                has(self.spec.privacy.guarantee.epsilon) == has(oldSelf.spec.privacy.guarantee.epsilon)) &&
-                (!has(self.spec.privacy) || !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
-                !has(oldSelf.spec.privacy.guarantee) || !has(self.spec.privacy.guarantee.epsilon) ||
-                !has(oldSelf.spec.privacy.guarantee.epsilon) || self.spec.privacy.guarantee.epsilon ==
-                oldSelf.spec.privacy.guarantee.epsilon) && (!has(self.spec.privacy) ||
-                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
-                !has(oldSelf.spec.privacy.guarantee) || has(self.spec.privacy.guarantee.delta) ==
-                has(oldSelf.spec.privacy.guarantee.delta)) && (!has(self.spec.privacy) ||
-                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
-                !has(oldSelf.spec.privacy.guarantee) || !has(self.spec.privacy.guarantee.delta) ||
-                !has(oldSelf.spec.privacy.guarantee.delta) || self.spec.privacy.guarantee.delta ==
-                oldSelf.spec.privacy.guarantee.delta) && (!has(self.spec.privacy) ||
-                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
-                !has(oldSelf.spec.privacy.guarantee) || has(self.spec.privacy.guarantee.maxRounds) ==
-                has(oldSelf.spec.privacy.guarantee.maxRounds)) && (!has(self.spec.privacy) ||
-                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
-                !has(oldSelf.spec.privacy.guarantee) || !has(self.spec.privacy.guarantee.maxRounds) ||
-                !has(oldSelf.spec.privacy.guarantee.maxRounds) || self.spec.privacy.guarantee.maxRounds ==
-                oldSelf.spec.privacy.guarantee.maxRounds) && (!has(self.spec.privacy) ||
-                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
-                !has(oldSelf.spec.privacy.guarantee) || has(self.spec.privacy.guarantee.maxMetric) ==
-                has(oldSelf.spec.privacy.guarantee.maxMetric)) && (!has(self.spec.privacy) ||
-                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
-                !has(oldSelf.spec.privacy.guarantee) || !has(self.spec.privacy.guarantee.maxMetric) ||
-                !has(oldSelf.spec.privacy.guarantee.maxMetric) || self.spec.privacy.guarantee.maxMetric ==
-                oldSelf.spec.privacy.guarantee.maxMetric) && (!has(self.spec.privacy) ||
-                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
-                !has(oldSelf.spec.privacy.guarantee) || has(self.spec.privacy.guarantee.rows) ==
-                has(oldSelf.spec.privacy.guarantee.rows)) && (!has(self.spec.privacy) ||
-                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
-                !has(oldSelf.spec.privacy.guarantee) || !has(self.spec.privacy.guarantee.rows) ||
-                !has(oldSelf.spec.privacy.guarantee.rows) || has(self.spec.privacy.guarantee.rows.maximumNorm)
-                == has(oldSelf.spec.privacy.guarantee.rows.maximumNorm)) && (!has(self.spec.privacy) ||
-                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
-                !has(oldSelf.spec.privacy.guarantee) || !has(self.spec.privacy.guarantee.rows) ||
-                !has(oldSelf.spec.privacy.guarantee.rows) ||
-                !has(self.spec.privacy.guarantee.rows.maximumNorm) ||
-                !has(oldSelf.spec.privacy.guarantee.rows.maximumNorm) ||
-                self.spec.privacy.guarantee.rows.maximumNorm ==
-                oldSelf.spec.privacy.guarantee.rows.maximumNorm) && (!has(self.spec.privacy) ||
-                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
-                !has(oldSelf.spec.privacy.guarantee) || !has(self.spec.privacy.guarantee.rows) ||
-                !has(oldSelf.spec.privacy.guarantee.rows) ||
-                has(self.spec.privacy.guarantee.rows.samplingRate) ||
-                !has(oldSelf.spec.privacy.guarantee.rows.samplingRate) || (has(oldSelf.status) &&
-                has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
-                'HubRejected'))) && (!has(self.spec.privacy) || !has(oldSelf.spec.privacy) ||
-                !has(self.spec.privacy.guarantee) || !has(oldSelf.spec.privacy.guarantee) ||
-                !has(self.spec.privacy.guarantee.rows) || !has(oldSelf.spec.privacy.guarantee.rows) ||
-                !has(self.spec.privacy.guarantee.rows.samplingRate) ||
-                !has(oldSelf.spec.privacy.guarantee.rows.samplingRate) ||
-                self.spec.privacy.guarantee.rows.samplingRate ==
-                oldSelf.spec.privacy.guarantee.rows.samplingRate) && (!has(self.spec.privacy) ||
-                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
-                !has(oldSelf.spec.privacy.guarantee) || !has(self.spec.privacy.guarantee.rows) ||
-                !has(oldSelf.spec.privacy.guarantee.rows) || has(self.spec.privacy.guarantee.rows.groupBy) ||
-                !has(oldSelf.spec.privacy.guarantee.rows.groupBy) || (has(oldSelf.status) &&
-                has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
-                'HubRejected'))) && (!has(self.spec.privacy) || !has(oldSelf.spec.privacy) ||
-                !has(self.spec.privacy.guarantee) || !has(oldSelf.spec.privacy.guarantee) ||
-                !has(self.spec.privacy.guarantee.rows) || !has(oldSelf.spec.privacy.guarantee.rows) ||
-                !has(self.spec.privacy.guarantee.rows.groupBy) ||
-                !has(oldSelf.spec.privacy.guarantee.rows.groupBy) || self.spec.privacy.guarantee.rows.groupBy
-                == oldSelf.spec.privacy.guarantee.rows.groupBy) && (!has(self.spec.privacy) ||
-                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
-                !has(oldSelf.spec.privacy.guarantee) || !has(self.spec.privacy.guarantee.rows) ||
-                !has(oldSelf.spec.privacy.guarantee.rows) || has(self.spec.privacy.guarantee.rows.minRows) ==
-                has(oldSelf.spec.privacy.guarantee.rows.minRows)) && (!has(self.spec.privacy) ||
-                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.guarantee) ||
-                !has(oldSelf.spec.privacy.guarantee) || !has(self.spec.privacy.guarantee.rows) ||
-                !has(oldSelf.spec.privacy.guarantee.rows) || !has(self.spec.privacy.guarantee.rows.minRows) ||
-                !has(oldSelf.spec.privacy.guarantee.rows.minRows) || self.spec.privacy.guarantee.rows.minRows
-                == oldSelf.spec.privacy.guarantee.rows.minRows) && (!has(self.spec.privacy) ||
-                !has(oldSelf.spec.privacy) || has(self.spec.privacy.secureAggregation) ==
-                has(oldSelf.spec.privacy.secureAggregation)) && (!has(self.spec.privacy) ||
-                !has(oldSelf.spec.privacy) || !has(self.spec.privacy.secureAggregation) ||
-                !has(oldSelf.spec.privacy.secureAggregation) || self.spec.privacy.secureAggregation ==
-                oldSelf.spec.privacy.secureAggregation))
+                (!has(self.spec.privacy) && !has(oldSelf.spec.privacy))
               message: "privacy cannot be changed: create another FederatedRound"
               fieldPath: .spec.privacy
             - rule: (has(self.spec.transfer) && has(oldSelf.spec.transfer) && self.spec.transfer == oldSelf.spec.transfer)
-                || ((has(self.spec.transfer) == has(oldSelf.spec.transfer)) && (!has(self.spec.transfer) ||
-                !has(oldSelf.spec.transfer) || self.spec.transfer == oldSelf.spec.transfer))
+                || (!has(self.spec.transfer) && !has(oldSelf.spec.transfer))
               message: "transfer cannot be changed: create another FederatedRound"
               fieldPath: .spec.transfer
             - rule: (has(self.spec.survey) && has(oldSelf.spec.survey) && self.spec.survey == oldSelf.spec.survey) ||
-                ((has(self.spec.survey) || !has(oldSelf.spec.survey) || (has(oldSelf.status) &&
-                has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
-                'HubRejected'))) && (!has(self.spec.survey) || !has(oldSelf.spec.survey) || self.spec.survey
-                == oldSelf.spec.survey))
+                (!has(self.spec.survey) && !has(oldSelf.spec.survey))
               message: "survey cannot be changed: create another FederatedRound"
               fieldPath: .spec.survey
             - rule: (has(self.spec.personalization) && has(oldSelf.spec.personalization) && self.spec.personalization ==
-                oldSelf.spec.personalization) || ((has(self.spec.personalization) ==
-                has(oldSelf.spec.personalization)) && (!has(self.spec.personalization) ||
-                !has(oldSelf.spec.personalization) || has(self.spec.personalization.type) ==
-                has(oldSelf.spec.personalization.type)) && (!has(self.spec.personalization) ||
-                !has(oldSelf.spec.personalization) || !has(self.spec.personalization.type) ||
-                !has(oldSelf.spec.personalization.type) || self.spec.personalization.type ==
-                oldSelf.spec.personalization.type) && (!has(self.spec.personalization) ||
-                !has(oldSelf.spec.personalization) || has(self.spec.personalization.localParameters) ==
-                has(oldSelf.spec.personalization.localParameters)) && (!has(self.spec.personalization) ||
-                !has(oldSelf.spec.personalization) || !has(self.spec.personalization.localParameters) ||
-                !has(oldSelf.spec.personalization.localParameters) ||
-                self.spec.personalization.localParameters == oldSelf.spec.personalization.localParameters) &&
-                (!has(self.spec.personalization) || !has(oldSelf.spec.personalization) ||
-                has(self.spec.personalization.ditto) == has(oldSelf.spec.personalization.ditto)) &&
-                (!has(self.spec.personalization) || !has(oldSelf.spec.personalization) ||
-                !has(self.spec.personalization.ditto) || !has(oldSelf.spec.personalization.ditto) ||
-                self.spec.personalization.ditto == oldSelf.spec.personalization.ditto) &&
-                (!has(self.spec.personalization) || !has(oldSelf.spec.personalization) ||
-                has(self.spec.personalization.serve) || !has(oldSelf.spec.personalization.serve) ||
-                (has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c,
-                c.reason == 'HubRejected'))) && (!has(self.spec.personalization) ||
-                !has(oldSelf.spec.personalization) || !has(self.spec.personalization.serve) ||
-                !has(oldSelf.spec.personalization.serve) || self.spec.personalization.serve ==
-                oldSelf.spec.personalization.serve))
+                oldSelf.spec.personalization) || (!has(self.spec.personalization) &&
+                !has(oldSelf.spec.personalization))
               message: "personalization cannot be changed: create another FederatedRound"
               fieldPath: .spec.personalization
             - rule: (has(self.spec.task) && has(oldSelf.spec.task) && self.spec.task == oldSelf.spec.task) ||
                 ((!has(self.spec.task) || self.spec.task.type == 'Training') && (!has(oldSelf.spec.task) ||
-                oldSelf.spec.task.type == 'Training')) || ((has(self.spec.task) || !has(oldSelf.spec.task) ||
-                (has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c,
-                c.reason == 'HubRejected'))) && (!has(self.spec.task) || !has(oldSelf.spec.task) ||
-                self.spec.task == oldSelf.spec.task))
+                oldSelf.spec.task.type == 'Training'))
               message: "task cannot be changed: create another FederatedRound"
               fieldPath: .spec.task
             - rule: (has(self.spec.trainer) && has(oldSelf.spec.trainer) && self.spec.trainer == oldSelf.spec.trainer) ||
                 ((!has(self.spec.trainer) || self.spec.trainer.type == 'Builtin') &&
-                (!has(oldSelf.spec.trainer) || oldSelf.spec.trainer.type == 'Builtin')) ||
-                ((has(self.spec.trainer) || !has(oldSelf.spec.trainer) || (has(oldSelf.status) &&
-                has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
-                'HubRejected'))) && (!has(self.spec.trainer) || !has(oldSelf.spec.trainer) ||
-                has(self.spec.trainer.type) == has(oldSelf.spec.trainer.type)) && (!has(self.spec.trainer) ||
-                !has(oldSelf.spec.trainer) || !has(self.spec.trainer.type) || !has(oldSelf.spec.trainer.type)
-                || self.spec.trainer.type == oldSelf.spec.trainer.type) && (!has(self.spec.trainer) ||
-                !has(oldSelf.spec.trainer) || has(self.spec.trainer.container) ==
-                has(oldSelf.spec.trainer.container)) && (!has(self.spec.trainer) || !has(oldSelf.spec.trainer)
-                || !has(self.spec.trainer.container) || !has(oldSelf.spec.trainer.container) ||
-                self.spec.trainer.container == oldSelf.spec.trainer.container) && (!has(self.spec.trainer) ||
-                !has(oldSelf.spec.trainer) || has(self.spec.trainer.trees) || !has(oldSelf.spec.trainer.trees)
-                || (has(oldSelf.status) && has(oldSelf.status.conditions) &&
-                oldSelf.status.conditions.exists(c, c.reason == 'HubRejected'))) && (!has(self.spec.trainer)
-                || !has(oldSelf.spec.trainer) || !has(self.spec.trainer.trees) ||
-                !has(oldSelf.spec.trainer.trees) || self.spec.trainer.trees == oldSelf.spec.trainer.trees))
+                (!has(oldSelf.spec.trainer) || oldSelf.spec.trainer.type == 'Builtin'))
               message: "trainer cannot be changed: create another FederatedRound"
               fieldPath: .spec.trainer
           properties:

@@ -87,10 +87,7 @@ spec:
               message: "account is about another unit than spec.protects and spec.groupBy: leave it out of the manifest"
               fieldPath: .account
             - rule: (has(self.spec.groupBy) && has(oldSelf.spec.groupBy) && self.spec.groupBy == oldSelf.spec.groupBy) ||
-                ((has(self.spec.groupBy) || !has(oldSelf.spec.groupBy) || (has(oldSelf.status) &&
-                has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason ==
-                'HubRejected'))) && (!has(self.spec.groupBy) || !has(oldSelf.spec.groupBy) ||
-                self.spec.groupBy == oldSelf.spec.groupBy))
+                (!has(self.spec.groupBy) && !has(oldSelf.spec.groupBy))
               message: "groupBy cannot be changed: create another PrivacyBudget"
               fieldPath: .spec.groupBy
           properties:

@@ -91,7 +91,7 @@ spec:
             - rule: "!has(self.account) || self.account.formatVersion > 3 || ((self.account.formatVersion == 3 || self.spec.protects != 'Groups') && (!has(self.account.groupBy) || (has(self.spec.groupBy) && self.account.groupBy == self.spec.groupBy)))"
               message: "account is about another unit than spec.protects and spec.groupBy: leave it out of the manifest"
               fieldPath: .account
-            - rule: (has(self.spec.groupBy) && has(oldSelf.spec.groupBy) && self.spec.groupBy == oldSelf.spec.groupBy) || ((has(self.spec.groupBy) || !has(oldSelf.spec.groupBy) || (has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason == 'HubRejected'))) && (!has(self.spec.groupBy) || !has(oldSelf.spec.groupBy) || self.spec.groupBy == oldSelf.spec.groupBy))
+            - rule: (has(self.spec.groupBy) && has(oldSelf.spec.groupBy) && self.spec.groupBy == oldSelf.spec.groupBy) || (!has(self.spec.groupBy) && !has(oldSelf.spec.groupBy))
               message: "groupBy cannot be changed: create another PrivacyBudget"
               fieldPath: .spec.groupBy
           properties:
