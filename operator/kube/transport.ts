@@ -5,6 +5,7 @@ import * as http from 'node:http'
 import * as https from 'node:https'
 import type { KubeConfig } from '@kubernetes/client-node'
 import { getErrorMessage } from '#util/errors.ts'
+import { readRetryAfterMs } from '#util/retry-after.ts'
 import { ApiError } from './errors.ts'
 import { tryParseJson } from '#util/attempt.ts'
 
@@ -214,7 +215,7 @@ function statusError(response: http.IncomingMessage, body: Buffer, request: Tran
       typeof parsed.reason === 'string' && parsed.reason !== '' ? parsed.reason : `Http${String(status)}`,
     prefix: `${toPrefix(request)}${status} `,
     message: detail,
-    retryAfterMs: parseRetryAfter(response.headers['retry-after'], parsed.details?.retryAfterSeconds),
+    retryAfterMs: chooseWaitMs(response.headers, parsed.details?.retryAfterSeconds),
     causeTypes: listCauseTypes(parsed.details?.causes),
   })
 }
@@ -226,10 +227,9 @@ function listCauseTypes(causes: unknown): string[] {
     .filter((type) => typeof type === 'string')
 }
 
-function parseRetryAfter(header: string | undefined, fromBody: unknown): number | undefined {
-  const seconds = Number(header ?? fromBody)
-  if (!Number.isFinite(seconds) || seconds <= 0) return undefined
-  return Math.min(seconds * 1000, MAX_RETRY_AFTER_MS)
+function chooseWaitMs(headers: http.IncomingHttpHeaders, secondsInBody: unknown): number | undefined {
+  const waitMs = readRetryAfterMs(headers) ?? Number(secondsInBody) * 1000
+  return waitMs > 0 ? Math.min(waitMs, MAX_RETRY_AFTER_MS) : undefined
 }
 
 const toPrefix = ({ method, path }: TransportRequest): string => `${method} ${path}: `

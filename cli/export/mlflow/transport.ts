@@ -4,6 +4,7 @@ import * as z from 'zod'
 import type { HttpRequest, HttpResponse, Send } from '#federation/storage/http/client.ts'
 import { tryParseJson } from '#util/attempt.ts'
 import { getErrorMessage } from '#util/errors.ts'
+import { readRetryAfterMs } from '#util/retry-after.ts'
 import { truncate } from '#util/text/shorten.ts'
 import type { Connection } from './connection.ts'
 
@@ -114,13 +115,8 @@ function explainResponse(
   const quoted = error ? ` ${quote(`${error.error_code}: ${error.message}`, connection.secrets)}` : ''
   const summary = `${connection.url} responded to ${route} with ${status}${quoted}`
   const code = error?.error_code
-  if (TRANSIENT_STATUSES.includes(status)) {
-    const [seconds] = /^\d{1,9}$/.exec(headers['retry-after'] ?? '') ?? []
-    return new MlflowError('Transient', summary, {
-      status,
-      retryAfterMs: seconds ? Number(seconds) * 1000 : undefined,
-    })
-  }
+  if (TRANSIENT_STATUSES.includes(status))
+    return new MlflowError('Transient', summary, { status, retryAfterMs: readRetryAfterMs(headers) })
   if (error && status !== 401 && code !== 'ENDPOINT_NOT_FOUND')
     return new MlflowError('Rejected', summary, { code })
   // MLflow's authentication responds in plain text, also to a path that it does not know.

@@ -19,7 +19,7 @@ it.each([
   ['a gRPC pushback trailer, with jitter', rejectedCall('30000'), 0.5, 37_500],
   ['a Retry-After header', rejectedRequest('30'), 0.5, 37_500],
   ['an excessive Retry-After', rejectedRequest('999999'), 0, 600_000],
-  ['a Retry-After date, which is ignored', rejectedRequest('Wed, 21 Oct 2026 07:28:00 GMT'), 0, 250],
+  ['a Retry-After date without a Date header', rejectedRequest('Wed, 21 Oct 2026 07:28:00 GMT'), 0, 250],
   ['a negative pushback, which is ignored', rejectedCall('-1'), 0, 250],
   ['a response without Retry-After', rejectedRequest(undefined), 0, 250],
   ['an unrelated error', new Error('reset'), 0, 250],

@@ -1,6 +1,7 @@
 // Retry delays requested by an overloaded server, through a gRPC trailer or the Retry-After header.
 import type { IncomingMessage } from 'node:http'
 
+import { readRetryAfterMs } from '#util/retry-after.ts'
 import { PUSHBACK_TRAILER } from './protocol.ts'
 
 const MAX_PUSHBACK_MS = 10 * 60_000
@@ -17,10 +18,8 @@ export class RetryAfterError extends Error {
 }
 
 export function toRetryableError(message: string, { headers }: Pick<IncomingMessage, 'headers'>): Error {
-  const seconds = headers['retry-after']
-  return seconds !== undefined && /^\d{1,6}$/.test(seconds)
-    ? new RetryAfterError(message, Number(seconds) * 1000)
-    : new Error(message)
+  const waitMs = readRetryAfterMs(headers)
+  return waitMs === undefined ? new Error(message) : new RetryAfterError(message, waitMs)
 }
 
 /** Returns the server-requested delay, or undefined if the error carries none. */

@@ -1,7 +1,7 @@
 // Repeats a request that a storage server rejected as overloaded or failing. Writes can be repeated too: they store the
 // same bytes again, and the caller of a conditional write reads back what it finds.
-import type { IncomingHttpHeaders } from 'node:http'
 import { Readable } from 'node:stream'
+import { readRetryAfterMs } from '#util/retry-after.ts'
 import { sleep } from '#util/sleep.ts'
 import { StorageError } from '../storage-error.ts'
 import type { HttpRequest, HttpResponse, HttpStream } from './client.ts'
@@ -34,7 +34,7 @@ export function withRetries<Response extends HttpResponse | HttpStream>(
       const response = await request(url, outgoing)
       const { status, headers, body } = response
       if (!isTransient(url, status)) return response
-      const requestedMs = readRetryAfterMs(headers, time.now())
+      const requestedMs = readRetryAfterMs(headers, time.now()) ?? 0
       const backoffMs = BACKOFF_MS[attempt]
       const isTooLong = requestedMs > 0 && totalMs + requestedMs > MAX_TOTAL_WAIT_MS
       if (backoffMs === undefined && !isTooLong) return response
@@ -64,16 +64,4 @@ function isTransient(url: string, status: number): boolean {
   // A registry cancels an upload that it fails to store, so a repetition would only report an unknown upload.
   if (url.includes('/blobs/uploads/') && new URL(url).searchParams.has('digest')) return status === 429
   return status === 429 || (status >= 500 && !LASTING_STATUSES.includes(status))
-}
-
-/** The header holds seconds or a date. The server's own date is preferred, because a device's clock may be wrong. */
-function readRetryAfterMs({ 'retry-after': value = '', date }: IncomingHttpHeaders, nowMs: number): number {
-  const sentMs = date === undefined ? nowMs : parseDate(date)
-  const waitMs = /^\d{1,9}$/.test(value) ? Number(value) * 1000 : parseDate(value) - sentMs
-  return waitMs > 0 ? waitMs : 0
-}
-
-/** Every HTTP date is in UTC, although the asctime form does not say so. */
-function parseDate(text: string): number {
-  return Date.parse(/:\d\d \d{4}$/.test(text) ? `${text} GMT` : text)
 }
