@@ -1,7 +1,6 @@
 // The arguments that commands for a cluster share.
 import { type Command, InvalidArgumentError, Option } from 'commander'
-
-const UNIT_SECONDS: Record<string, number> = { s: 1, m: 60, h: 3600 }
+import { parseTimeout } from '../duration-parser.ts'
 
 export function addModelArguments(command: Command): Command {
   return addConnectionOptions(command.argument('<name>', 'name of the EdgeModel'))
@@ -24,7 +23,7 @@ export function addConnectionOptions(
 export function addReaderOptions(command: Command): Command {
   const description = 'how long to wait for each response of the API server; 0 waits forever'
   return addConnectionOptions(command).addOption(
-    new Option('--request-timeout <duration>', description).argParser(parseDuration).default(10, '10s'),
+    new Option('--request-timeout <duration>', description).argParser(parseTimeout).default(10, '10s'),
   )
 }
 
@@ -65,18 +64,9 @@ export function parseVersion(text: string): number {
   return Number(text.replace('v', ''))
 }
 
-export function parseDuration(argument: string): number {
-  const text = stripLeadingEquals(argument)
-  if (text === '0') return 0
-  const [, count, unit = ''] = /^(\d{1,6})([smh])$/.exec(text) ?? []
-  const seconds = UNIT_SECONDS[unit]
-  if (!seconds) throw new InvalidArgumentError('Expected a duration, such as 90s, 10m or 2h.')
-  return Number(count) * seconds
-}
-
 export function addTimeoutOption(command: Command): Command {
   const description = 'how long to wait without progress, such as 90s or 10m; 0 waits forever'
   return command.addOption(
-    new Option('-t, --timeout <duration>', description).argParser(parseDuration).default(600, '10m'),
+    new Option('-t, --timeout <duration>', description).argParser(parseTimeout).default(600, '10m'),
   )
 }

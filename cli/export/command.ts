@@ -1,7 +1,8 @@
 // Defines the arguments of `tributary export`, which also runs as the plugin `kubectl tributary export`.
 import { Command, Option } from 'commander'
-import { addFolderOption, addReaderOptions, parseDuration } from '../cluster/options.ts'
+import { addFolderOption, addReaderOptions } from '../cluster/options.ts'
 import type { Dependencies } from '../dependencies.ts'
+import { parseTimeout } from '../duration-parser.ts'
 import { runAndReportErrors } from '../errors.ts'
 import type { ExportFlags } from './export.ts'
 
@@ -18,7 +19,7 @@ export function createExportCommand(dependencies: Dependencies): Command {
     .addOption(
       new Option('-A, --all-namespaces', 'export the campaigns of all namespaces').conflicts('namespace'),
     )
-    .addOption(new Option('-t, --timeout <duration>', timeout).argParser(parseDuration).default(60, '60s'))
+    .addOption(new Option('-t, --timeout <duration>', timeout).argParser(parseTimeout).default(60, '60s'))
   return addReaderOptions(addFolderOption(command)).action((names: string[], flags: ExportFlags) =>
     runAndReportErrors(async () => (await import('./export.ts')).runExport(names, flags, dependencies)),
   )

@@ -1,12 +1,12 @@
 import { Command, Option } from 'commander'
 import type { Dependencies } from '../dependencies.ts'
+import { parseDuration } from '../duration-parser.ts'
 import {
   DEFAULT_DRY_RUN_SECONDS,
   DEFAULT_LISTEN_SECONDS,
   type FlowerFlags,
   type InitFlags,
   parseCount,
-  parseDuration,
   parseEpsilon,
   SECURITY_MODES,
 } from './flags.ts'

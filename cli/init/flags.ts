@@ -43,22 +43,6 @@ export const DEFAULT_DRY_RUN_SECONDS = 600
 export const SECURITY_MODES = ['SignAndEncrypt', 'Sign', 'None'] as const
 export const DEFAULT_LISTEN_SECONDS = 30
 
-const UNIT_SECONDS = new Map([
-  ['s', 1],
-  ['m', 60],
-  ['h', 3600],
-  ['d', 86_400],
-])
-const MAX_DAYS = 365
-
-/** A unit is required, because 24 could mean hours as well as seconds. */
-export function parseDuration(text: string): number {
-  const [, count, unit = ''] = /^(\d+(?:\.\d+)?)([smhd])$/.exec(text) ?? []
-  const seconds = Math.round(Number(count) * (UNIT_SECONDS.get(unit) ?? NaN))
-  if (seconds >= 1 && seconds <= MAX_DAYS * 86_400) return seconds
-  throw new InvalidArgumentError(`Expected a time from 1s to ${MAX_DAYS}d, such as 90s, 15m, 24h or 7d.`)
-}
-
 const MAX_COUNT = 1000
 
 export const parseCount = createCountParser(MAX_COUNT)

@@ -1,7 +1,8 @@
 // Defines the arguments of `tributary rollout`, which also runs as the plugin `kubectl tributary rollout`.
 import { Command, InvalidArgumentError, Option } from 'commander'
 import type { Action } from '#crds/edge-model/rollout-change.ts'
-import { addModelArguments, parseDuration, parseVersion, stripLeadingEquals } from '../cluster/options.ts'
+import { addModelArguments, parseVersion, stripLeadingEquals } from '../cluster/options.ts'
+import { parseTimeout } from '../duration-parser.ts'
 import { runAndReportErrors } from '../errors.ts'
 import type { ChangeFlags, StatusFlags } from './rollout.ts'
 
@@ -24,7 +25,7 @@ export function createRolloutCommand(): Command {
     .option(
       '-t, --timeout <duration>',
       'how long to wait, such as 90s, 10m or 2h; 0 waits forever',
-      parseDuration,
+      parseTimeout,
       0,
     )
     .action((name: string, flags: StatusFlags) =>
