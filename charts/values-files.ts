@@ -1,6 +1,7 @@
 // Generates values.yaml and values.schema.json from the schema in values.ts.
 import { Document, isMap, isScalar, type YAMLMap } from 'yaml'
 import { z } from 'zod'
+import { wrap } from '#util/text/wrap.ts'
 import { Values } from './values.ts'
 
 export interface JsonSchema {
@@ -72,18 +73,10 @@ function describeFields(map: YAMLMap, schema: JsonSchema, depth: number): void {
     if (!isScalar(key)) continue
     const field = schema.properties?.[String(key.value)]
     if (field?.description === undefined) continue
-    key.commentBefore = wrapText(field.description, 108 - 2 * depth)
+    key.commentBefore = wrap(field.description, 107 - 2 * depth)
+      .map((line) => ` ${line}`)
+      .join('\n')
     key.spaceBefore = depth === 0 && key !== map.items[0]?.key
     if (isMap(value) && field.properties !== undefined) describeFields(value, field, depth + 1)
   }
-}
-
-function wrapText(sentence: string, width: number): string {
-  const lines: string[] = ['']
-  for (const word of sentence.split(' ')) {
-    const line = lines.at(-1) ?? ''
-    if (line.length + word.length + 1 > width) lines.push(` ${word}`)
-    else lines[lines.length - 1] = `${line} ${word}`
-  }
-  return lines.join('\n')
 }

@@ -3,6 +3,7 @@ import { styleText } from 'node:util'
 import { compareSeverity, type Finding, type Severity, type Subject } from '#insights/finding.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import { formatAge } from '#util/text/duration.ts'
+import { wrap } from '#util/text/wrap.ts'
 
 export interface View {
   now: number
@@ -49,16 +50,6 @@ export function formatField(
 /** The command never wraps, so that it can be copied. */
 export function formatNextStep({ next, command }: Finding, view: View): string[] {
   return [...formatField('Next', next, view), ...formatField('Run', command, { width: Infinity })]
-}
-
-export function wrap(text: string, width: number): string[] {
-  const lines: string[] = []
-  for (const word of text.split(' ')) {
-    const last = lines.at(-1)
-    if (last !== undefined && last.length + word.length < width) lines[lines.length - 1] = `${last} ${word}`
-    else lines.push(word)
-  }
-  return lines
 }
 
 export function setExitStatus(findings: readonly Finding[], failOn: FailOn | undefined): void {

@@ -5,7 +5,7 @@ import { describeVerdict } from '#insights/verdict/describe.ts'
 import type { ShownVerdict } from '#insights/verdict/verdict.ts'
 import { padColumns } from '#util/text/columns.ts'
 import { truncateMiddle } from '#util/text/shorten.ts'
-import { wrap } from './findings.ts'
+import { wrap } from '#util/text/wrap.ts'
 
 const MIN_NAME_LENGTH = 8
 const MAX_INPUTS = 5

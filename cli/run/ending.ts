@@ -2,7 +2,7 @@
 import { sanitize } from '#insights/sanitize.ts'
 import type { ShownVerdict } from '#insights/verdict/verdict.ts'
 import { formatCommand } from '#local/folder/trainers.ts'
-import { wrap } from '../output/findings.ts'
+import { wrap } from '#util/text/wrap.ts'
 import { formatVerdict } from '../output/verdict.ts'
 
 /** The rest of 25 lines is for the note about the kept run, and for the next step or the dashboard's address. */
