@@ -5,6 +5,7 @@ import { SKIP_REASONS, type SkipReason } from '#federation/wire/reports/skipped.
 import { padColumns } from '#util/text/columns.ts'
 import { andMore } from '#util/text/shorten.ts'
 import { escapeControlChars } from '#local/folder/escape.ts'
+import { formatPercent } from '#util/text/percent.ts'
 import type { Inspection } from './inspect-device.ts'
 import type { Column, Example } from './summary.ts'
 
@@ -93,15 +94,11 @@ export function formatColumns(columns: readonly Column[]): string[] {
       role,
       String(minimum ?? '-'),
       String(maximum ?? '-'),
-      formatShare(missingShare),
+      formatPercent(missingShare),
     ]),
   ]
   const lines = padColumns(rows, 2)
   return shown.length < columns.length ? [...lines, `… ${columns.length - shown.length} more`] : lines
-}
-
-function formatShare(share: number): string {
-  return share > 0 && share < 0.001 ? '<0.1 %' : `${(100 * share).toFixed(1)} %`
 }
 
 function formatSamples({ rows, samples, heldOut, classes, error }: Inspection): string[] {

@@ -2,10 +2,9 @@
 import { METRIC_NAMES } from '#federation/metrics/settings.ts'
 import type { AnomalyRates } from '#simulation/anomalies.ts'
 import { formatNumber } from '#simulation/report/units.ts'
+import { formatPercent } from '#util/text/percent.ts'
 
 const PERCENTAGES = ['accuracy', 'balancedAccuracy']
-
-const formatPercent = (value: number): string => `${(100 * value).toFixed(1)} %`
 
 /** Omits the loss unless it is the only metric, because it cannot be computed from an agent's predictions. */
 export function formatScores(metrics: Readonly<Record<string, number>>): string {

@@ -1,5 +1,6 @@
 // Formats the result of a Statistics task as tables and histograms.
 import type { StatisticsStatus } from '#crds/federated-round/statistics.ts'
+import { formatPercent } from '#util/text/percent.ts'
 import { alignColumns } from './table.ts'
 
 type Column = StatisticsStatus['columns'][number]
@@ -15,7 +16,7 @@ export function formatStatistics(statistics: StatisticsStatus): string[] {
   ]
   const small = suppressedRows > 0 ? `, including ${suppressedRows} rows of small nodes or groups` : ''
   return [
-    `Rows: ${rows}. Nodes: ${nodes}. Suppressed: ${(100 * suppressedShare).toFixed(1)} % of the values${small}.`,
+    `Rows: ${rows}. Nodes: ${nodes}. Suppressed: ${formatPercent(suppressedShare)} of the values${small}.`,
     ...(omittedZones ? [`${omittedZones} zones did not fit into the status; "all" includes them.`] : []),
     ...columns.flatMap((column, index) => {
       const table = [

@@ -11,6 +11,7 @@ import { InvalidFolderError } from '#local/folder/errors.ts'
 import type { RunResult } from '#simulation/engine/engine.ts'
 import type { SimulationInput } from '#simulation/input.ts'
 import { countOf } from '#util/text/count.ts'
+import { formatPercent } from '#util/text/percent.ts'
 import { formatScores } from '../output/scores.ts'
 import { formatProblems } from './summary.ts'
 
@@ -36,7 +37,7 @@ export function formatRefit({ name, final: first, refit }: RunResult): string[] 
   )
   const cause = findCondition(round, 'Improved')?.message ?? 'it failed'
   const result = final?.model
-    ? `It trained ${countOf(final.round, 'round')} on ${100 - 100 * REFIT_HOLDOUT} % of each node's samples. The verdict and the held-out metrics are the first campaign's.`
+    ? `It trained ${countOf(final.round, 'round')} on ${formatPercent(1 - REFIT_HOLDOUT, 0)} of each node's samples. The verdict and the held-out metrics are the first campaign's.`
     : `The model is that of the first campaign, because the refit published none: ${cause}`
   return [
     `\nRefit of ${name}:`,

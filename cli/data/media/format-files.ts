@@ -1,6 +1,7 @@
 // Formats the inspection of one device's images or recordings for the terminal.
 import { describeLoss } from '#federation/wire/reports/data-report.ts'
 import { formatBinaryBytes, formatBytesIn } from '#util/text/bytes.ts'
+import { formatPercent } from '#util/text/percent.ts'
 import { formatMediaInput } from '../../output/media.ts'
 import { formatColumns, formatSections, formatSkipped, truncateList } from '../format.ts'
 import type { CacheNeed, FilesInspection } from './inspect-files.ts'
@@ -57,7 +58,7 @@ function formatSamples({ samples, heldOut, classes, hasMasks, error }: FilesInsp
     const pixels = classes.reduce((sum, entry) => sum + entry.samples, 0)
     return [
       total,
-      `pixels by class: ${formatClasses(classes, (entry) => `${((100 * entry.samples) / (pixels || 1)).toFixed(1)} %`)}`,
+      `pixels by class: ${formatClasses(classes, (entry) => formatPercent(entry.samples / (pixels || 1)))}`,
     ]
   }
   const held = heldOut === null ? [] : [`held out: ${formatClasses(classes, (entry) => entry.heldOut ?? 0)}`]

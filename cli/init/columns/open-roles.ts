@@ -4,6 +4,7 @@ import { listSteps } from '#data-readers/cells/table.ts'
 import { quote } from '#data-readers/table/diagnosis.ts'
 import { formatCommand } from '#local/folder/trainers.ts'
 import { sum } from '#util/sum.ts'
+import { formatPercent } from '#util/text/percent.ts'
 import { type Remark, type Role, warn } from '../decisions.ts'
 import { isAnswered } from './answers.ts'
 import type { ColumnChoice } from './choose-inputs.ts'
@@ -98,7 +99,7 @@ function mayBeAge({ kind, cells }: RowProfile): boolean {
 
 function askAboutCounter({ name }: RowProfile, trend: number): Remark[] {
   if (trend < MIN_SHARE) return []
-  const evidence = `${quote(name)} counts up like a row number, but explains ${formatPercent(trend)} of the label's variance`
+  const evidence = `${quote(name)} counts up like a row number, but explains ${formatPercent(trend, 0)} of the label's variance`
   const text = `Column ${evidence}. Is it a number (an age or a total that new rows will have too), or left out? [left out]`
   const flag = `it is now left out. If it is an age or a total that new rows will have too, start again with --number ${formatCommand([name])}`
   return [
@@ -109,8 +110,6 @@ function askAboutCounter({ name }: RowProfile, trend: number): Remark[] {
     }),
   ]
 }
-
-const formatPercent = (share: number): string => `${Math.round(100 * share)} %`
 
 const repeats = (column: RowProfile): boolean =>
   column.size === undefined && sum(column.values.values()) >= MIN_REPEATS * column.values.size
@@ -161,7 +160,7 @@ function toWarning(
     ...(isNumeric ? [['number', `--number ${word} if it is a quantity`] as const] : []),
   ] as const
   const what = isOfAll ? "the label's variance" : 'the variance that the inputs leave'
-  const evidence = `the ${size} values of ${quote(name)} repeat, and their groups explain ${formatPercent(share)} of ${what}`
+  const evidence = `the ${size} values of ${quote(name)} repeat, and their groups explain ${formatPercent(share, 0)} of ${what}`
   const taken = role === 'left out' ? 'left out' : `a ${role}`
   const answers = offered.map(([answer]) => answer)
   const text = `T${evidence.slice(1)}. Is it ${answers.map((answer) => MEANINGS[answer]).join(', or ')}? [${role}]`

@@ -1,4 +1,5 @@
 // Counts a sensor's dropped data by reason, and detects when a high share of recent readings is dropped.
+import { formatPercent } from '#util/text/percent.ts'
 
 /** The coarse counters reported since 0.2.0. Each sums several reasons. */
 export interface SkipTotals {
@@ -97,6 +98,6 @@ export class SkipCounter {
     const [reason, { detail }] = [...reasons].reduce((one, other) =>
       other[1].count > one[1].count ? other : one,
     )
-    return `more than ${HIGH_SHARE * 100} % of the recent readings are dropped or incomplete (${reason}): ${detail}`
+    return `more than ${formatPercent(HIGH_SHARE, 0)} of the recent readings are dropped or incomplete (${reason}): ${detail}`
   }
 }

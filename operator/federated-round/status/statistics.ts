@@ -1,5 +1,6 @@
 // Says where the result of a Statistics task differs from the statistics of the pooled rows.
 import type { StatisticsStatus } from '#crds/federated-round/statistics.ts'
+import { formatPercent } from '#util/text/percent.ts'
 import { formatList } from '#util/text/shorten.ts'
 
 type Column = StatisticsStatus['columns'][number]
@@ -28,10 +29,11 @@ const COLUMN_FLAWS: readonly (readonly [(column: Column) => boolean, string])[] 
 ]
 
 export function listFlaws({ suppressedShare, omittedZones = 0, columns }: StatisticsStatus): string[] {
-  const share = (100 * suppressedShare).toFixed(1)
   return [
     ...(suppressedShare > MAX_SUPPRESSED_SHARE
-      ? [`nodes suppressed ${share} % of the values, to hide small counts and single cells`]
+      ? [
+          `nodes suppressed ${formatPercent(suppressedShare)} of the values, to hide small counts and single cells`,
+        ]
       : []),
     // The overall share hides one useless column among many.
     ...COLUMN_FLAWS.flatMap(([applies, flaw]) => {

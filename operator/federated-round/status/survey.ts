@@ -2,6 +2,7 @@
 import { MAX_SURVEY_COLUMNS } from '#crds/federated-round/survey.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/status.ts'
 import type { DataSurvey, SurveyedColumn } from '#federation/wire/generated/tributary.ts'
+import { formatPercent } from '#util/text/percent.ts'
 import type { ModelDataConfig } from '../training-pod/dataset-config.ts'
 
 export function buildSurveyStatus(
@@ -36,7 +37,7 @@ export function buildSurveyStatus(
 }
 
 function formatMissingShare({ count, missing }: SurveyedColumn): string {
-  return `${((100 * missing) / Math.max(1, count + missing)).toFixed(1)} %`
+  return formatPercent(missing / Math.max(1, count + missing))
 }
 
 function roundMoments({ mean, deviation, coarseNodes }: SurveyedColumn): {

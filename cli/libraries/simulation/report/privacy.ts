@@ -3,6 +3,7 @@ import { describeUnit, getUnit } from '#federation/privacy/unit.ts'
 import { formatWithError } from '#crds/common/with-error.ts'
 import { getSpecMasking } from '#federation/privacy/settings-from-spec.ts'
 import { checkMaskingRange } from '#operator/federated-round/masking-range.ts'
+import { formatPercent } from '#util/text/percent.ts'
 import type { Comparisons } from '../comparisons.ts'
 import type { FinalResult, RunResult } from '../engine/engine.ts'
 import { ORDINARY_TRAINING, withOrdinaryTraining } from '../ordinary-training.ts'
@@ -64,7 +65,7 @@ function describeClipping({ round, gradientNorms = [] }: RunResult): string[] {
   if (norm === undefined || gradientNorms.length === 0) return []
   const sorted = Float64Array.from(gradientNorms).sort()
   const clipped = sorted.filter((each) => each > norm).length
-  const share = `rows.maximumNorm ${norm} clips ${Math.round((100 * clipped) / sorted.length)} % of ${sorted.length} measured ${groupBy ? 'groups' : 'samples'}`
+  const share = `rows.maximumNorm ${norm} clips ${formatPercent(clipped / sorted.length, 0)} of ${sorted.length} measured ${groupBy ? 'groups' : 'samples'}`
   const suggested = Number((sorted[Math.floor(SUGGESTED_QUANTILE * sorted.length)] ?? 0).toPrecision(2))
   // A norm of 0 is invalid, and one within a factor of two is not worth another run.
   if (suggested === 0 || Math.abs(Math.log2(suggested / norm)) < 1) return [`    ${share}`]

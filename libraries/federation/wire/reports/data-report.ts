@@ -1,5 +1,6 @@
 // A node's data set report, and the rule for warning about dropped data.
 import * as z from 'zod'
+import { formatPercent } from '#util/text/percent.ts'
 
 import { SKIP_REASONS, type SkipReason, WANTED_SKIPS } from './skipped.ts'
 
@@ -57,7 +58,7 @@ export function describeLoss(
   const share = 1 - keptShare(rows, lostRows) * keptShare(samples, lostSamples)
   // The margin absorbs rounding at exactly 1 %.
   if (share <= limit + 1e-12) return undefined
-  return `${(100 * share).toFixed(1)} % of the data is dropped: ${formatCounts({ ...lostRows, ...lostSamples })}`
+  return `${formatPercent(share)} of the data is dropped: ${formatCounts({ ...lostRows, ...lostSamples })}`
 }
 
 /** Human-readable lines with the skip counts and notes. Empty if there is nothing to report. */
