@@ -4,6 +4,7 @@ import {
   isBefore,
   type Release,
   RELEASES,
+  WITH_PLANTS,
   WITH_PRIVACY,
   WITH_SITES,
   WITH_TREES,
@@ -13,7 +14,10 @@ import { AGENT_FORMATS } from './formats/agent.ts'
 import { AGENT_RESTART_FORMATS } from './formats/agent-restart.ts'
 import { BACKUP_FORMATS } from './formats/backup.ts'
 import { CAMPAIGN_FORMATS } from './formats/campaign.ts'
+import { CAMPAIGN_EDIT_FORMATS } from './formats/campaign-edits.ts'
+import { CLASS_WEIGHT_FORMATS } from './formats/class-weights.ts'
 import { COLLECTOR_FORMATS } from './formats/collector.ts'
+import { COLLECTOR_FOLDER_FORMATS } from './formats/collector-folders.ts'
 import { EARLIER_FORMATS } from './formats/earlier.ts'
 import { EXTENDED_FORMATS } from './formats/extended.ts'
 import { FLOWER_FORMATS } from './formats/flower.ts'
@@ -27,8 +31,10 @@ import { MODEL_FILE_FORMATS } from './formats/model-files.ts'
 import { MODEL_INPUT_FORMATS } from './formats/model-inputs.ts'
 import { PRIVACY_FORMATS } from './formats/privacy.ts'
 import { QUANTIZED_FORMATS } from './formats/quantized.ts'
+import { ROLLOUT_RISK_FORMATS } from './formats/rollout-risks.ts'
 import { SCORE_FORMATS } from './formats/scores.ts'
 import { ADDED_SITE_FORMATS } from './formats/site-additions.ts'
+import { SITE_COLLECTION_FORMATS } from './formats/site-collection.ts'
 import { SITE_DECISION_FORMATS } from './formats/site-decisions.ts'
 import { SITE_DOCUMENT_FORMATS } from './formats/site-documents.ts'
 import { SITE_STATE_FORMATS } from './formats/site-state.ts'
@@ -69,6 +75,13 @@ const INTRODUCED: Partial<Record<Release, Formats>> = {
     ...ADDED_SITE_FORMATS,
     ...TRAINED_SAMPLE_FORMATS,
     ...TREE_FORMATS,
+  },
+  [WITH_PLANTS]: {
+    ...CAMPAIGN_EDIT_FORMATS,
+    ...CLASS_WEIGHT_FORMATS,
+    ...COLLECTOR_FOLDER_FORMATS,
+    ...ROLLOUT_RISK_FORMATS,
+    ...SITE_COLLECTION_FORMATS,
   },
 }
 

@@ -86,7 +86,7 @@ export function describeHeldOut(name: string): Format {
 const loadMetrics = async (load: Load) =>
   await load<typeof UpdateMetrics>('edge-agent/trainer/participant/metrics-file.ts')
 
-async function openRollout(load: Load, folder: string): Promise<Rollout.RolloutFile> {
+export async function openRollout(load: Load, folder: string): Promise<Rollout.RolloutFile> {
   return await (await load<typeof Rollout>('hub/rollout/rollout-file.ts')).RolloutFile.open(folder)
 }
 

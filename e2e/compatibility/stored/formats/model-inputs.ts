@@ -61,7 +61,7 @@ const BINARY = encodeModel({
   initializers: [weight('w', 2, 1)],
 })
 
-const loadDescription = async (load: Load) =>
+export const loadDescription = async (load: Load): Promise<typeof Description> =>
   await load<typeof Description>('libraries/training/data/data-description.ts')
 
 export const MODEL_INPUT_FORMATS: Formats = {

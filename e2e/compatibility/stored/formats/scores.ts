@@ -175,7 +175,8 @@ async function planMlflowRun(load: Load): Promise<object> {
   }
 }
 
-const loadRuns = async (load: Load) => await load<typeof Runs>('cli/libraries/local/runs/store.ts')
+export const loadRuns = async (load: Load): Promise<typeof Runs> =>
+  await load<typeof Runs>('cli/libraries/local/runs/store.ts')
 
 export const SCORE_FORMATS: Formats = {
   "a campaign's evaluators, and their scores of the base version": {
