@@ -1,5 +1,6 @@
 // Where each kind keeps the hub's state, so that it can report the hub's permanent errors.
 import { findCondition } from '#crds/common/find-condition.ts'
+import { summarizeCampaign, summarizeModel, summarizeProfile } from '#crds/problems/attention/attention.ts'
 import { ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { deviceProfileReconciler } from './device-profile/reconciler.ts'
 import type { Definitions } from './edge-model/definitions.ts'
@@ -35,6 +36,7 @@ export function guardModels(inner: Models, definitions: Definitions): Reporting<
   return reportRejections(guarded, {
     getHub: ({ hub }) => hub,
     setHub: (observed, hub) => ({ ...observed, hub }),
+    summarize: (status, { model, now }) => summarizeModel(model.spec, status, now),
   })
 }
 
@@ -61,6 +63,7 @@ export function guardCampaigns(
   return reportRejections(guarded, {
     getHub: ({ hub }) => hub,
     setHub: (observed, hub) => ({ ...observed, hub }),
+    summarize: (status, { campaign }) => summarizeCampaign(campaign.spec, status),
     lasting: 'applyCampaign',
     prerequisite: 'writeAccount',
   })
@@ -71,6 +74,7 @@ export const guardProfiles = (inner: Profiles): Reporting<Profiles> =>
     getHub: ({ collection }) => collection?.hub,
     setHub: (observed, hub) =>
       observed.collection ? { ...observed, collection: { ...observed.collection, hub } } : observed,
+    summarize: summarizeProfile,
   })
 
 export const guardSites = (inner: Sites): Reporting<Sites> =>

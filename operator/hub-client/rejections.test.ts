@@ -12,6 +12,13 @@ interface Seen {
   hub: HubResult<unknown>
 }
 
+interface Status {
+  conditions: Condition[]
+  attention?: string | undefined
+}
+
+const summarize = ({ conditions }: Status): string | undefined => conditions[0]?.reason
+
 const fail = (code: Code): Promise<never> =>
   Promise.reject(new HubError({ code, details: 'no' } as ServiceError))
 
@@ -22,10 +29,10 @@ function createObject() {
     wanted: ['createPod', 'writeAccount', 'plan'],
     readError: undefined as Code | undefined,
     planError: undefined as Code | undefined,
-    status: undefined as { conditions: Condition[] } | undefined,
+    status: undefined as Status | undefined,
   }
   let now = 0
-  const reconciler = reportRejections<Seen, { conditions: Condition[] }, { kind: string }>(
+  const reconciler = reportRejections<Seen, Status, { kind: string }>(
     {
       type: federatedRounds,
       observe: async () => ({ hub: await tryHubCall(async () => world.readError && fail(world.readError)) }),
@@ -38,7 +45,7 @@ function createObject() {
         const inputs = [{ type: 'Ready', ...ready }, ...buildKstatusConditions(ready, false)]
         const conditions = buildConditions(inputs, world.status?.conditions, { ...world, now: (now += 1000) })
         return {
-          status: { conditions },
+          status: { conditions, attention: summarize({ conditions }) },
           actions: hub.kind === 'known' ? world.wanted.map((kind) => ({ kind })) : [],
         }
       },
@@ -48,6 +55,7 @@ function createObject() {
     {
       getHub: ({ hub }) => hub,
       setHub: (_, hub) => ({ hub }),
+      summarize,
       lasting: 'plan',
       prerequisite: 'writeAccount',
     },
@@ -75,6 +83,7 @@ it.each([
   const { world, pass } = createObject()
   world.readError = readError
   expect(await pass()).toBe(expected)
+  expect(expected).toContain(` ${world.status?.attention}: `)
 })
 
 it('repeats only the rejected call, with a stable status, until the spec is corrected', async () => {

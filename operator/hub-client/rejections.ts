@@ -5,6 +5,7 @@ import type { Condition } from '#crds/common/kubernetes.ts'
 import { modelProblem } from '#crds/problems/problems.ts'
 import { toKey } from '#operator/kube/types.ts'
 import { truncate } from '#util/text/shorten.ts'
+import { withAttention } from '../runtime/attention.ts'
 import type { Reconciler } from '../runtime/reconcile.ts'
 import { type HubResult, toRejection } from './hub-result.ts'
 import { HubError } from './rpc.ts'
@@ -19,9 +20,11 @@ interface Rejection {
   readonly cause: string
 }
 
-export interface RejectionOptions<Seen, Action extends { kind: string }> {
+export interface RejectionOptions<Seen, Status, Action extends { kind: string }> {
   readonly getHub: (observed: Seen) => HubResult<unknown> | undefined
   readonly setHub: (observed: Seen, hub: ReturnType<typeof toRejection>) => Seen
+  /** Writes the ATTENTION column again, which would otherwise report an outage. */
+  readonly summarize?: (status: Status, observed: Seen) => string | undefined
   /** The rejection of this action lasts even while the object does not need the action, until its spec changes. */
   readonly lasting?: Action['kind']
   /** This action must precede a repeated call, if the decision has it. */
@@ -32,6 +35,7 @@ export interface RejectionOptions<Seen, Action extends { kind: string }> {
 
 interface Conditioned {
   conditions?: Condition[] | undefined
+  attention?: string | undefined
 }
 
 interface Guarded<Seen, Action> {
@@ -48,7 +52,7 @@ export type Reporting<Inner> =
 
 export function reportRejections<Seen, Status extends Conditioned, Action extends { kind: string }>(
   inner: Reconciler<Seen, Status, Action>,
-  options: RejectionOptions<Seen, Action>,
+  options: RejectionOptions<Seen, Status, Action>,
 ): Reconciler<Guarded<Seen, Action>, Status, Action> {
   const rejections = new Map<string, Rejection>()
   return {
@@ -71,7 +75,10 @@ export function reportRejections<Seen, Status extends Conditioned, Action extend
       const hub = options.getHub(seen)
       const reported =
         status && hub?.kind === 'unreachable' && hub.isRejection
-          ? withCause(status, inner.subject(seen).status, hub.message, options.condition)
+          ? withAttention(
+              { status: withCause(status, inner.subject(seen).status, hub.message, options.condition) },
+              (rejected) => options.summarize?.(rejected, seen),
+            ).status
           : status
       return {
         ...outcome,
@@ -100,7 +107,7 @@ export function reportRejections<Seen, Status extends Conditioned, Action extend
 /** Returns undefined if the rejection no longer applies. */
 function planRetries<Seen, Status, Action extends { kind: string }>(
   inner: Reconciler<Seen, Status, Action>,
-  { lasting, prerequisite }: RejectionOptions<Seen, Action>,
+  { lasting, prerequisite }: RejectionOptions<Seen, Status, Action>,
   seen: Seen,
   { uid, generation, actionKind }: Rejection,
 ): Action[] | undefined {
