@@ -15,7 +15,6 @@ import {
   PrivacyBudgetStatus,
   accountRules,
 } from './privacy-budget/privacy-budget.ts'
-import type { ImmutableFields } from './common/immutable.ts'
 import { SiteSpec, SiteStatus } from './site/site.ts'
 
 export interface PrinterColumn {
@@ -40,7 +39,8 @@ export interface Kind {
   columns: PrinterColumn[]
   /** These rules apply to the whole object, so they can check its name. */
   rules?: Rule[]
-  immutable?: ImmutableFields
+  /** Paths in the spec. */
+  immutable?: readonly string[]
 }
 
 const age: PrinterColumn = {
@@ -126,7 +126,7 @@ export const KINDS: Kind[] = [
     shortNames: ['em'],
     description: 'A named model with a history of immutable, signed versions, and the nodes that serve it.',
     spec: EdgeModelSpec,
-    immutable: { inputs: '', outputs: '' },
+    immutable: ['inputs', 'outputs'],
     status: EdgeModelStatus,
     columns: [
       column('Version', '.status.latestVersion', 'Version that the nodes should serve.'),
@@ -217,7 +217,7 @@ export const KINDS: Kind[] = [
     description: 'Limits the privacy loss of a data set over all campaigns, past and present.',
     rules: accountRules,
     spec: PrivacyBudgetSpec,
-    immutable: { groupBy: '' },
+    immutable: ['dataset', 'protects', 'groupBy'],
     account: Account,
     status: PrivacyBudgetStatus,
     columns: [

@@ -29,6 +29,12 @@ it.each<[string, Addition, string, object]>([
   ['FederatedRound', { path: 'spec.training.a' }, 'Delete the campaign', { spec: { training: { a: 1 } } }],
   ['FederatedRound', { path: 'spec.trainingA' }, 'Remove it', { spec: { trainingA: 1 } }],
   ['FederatedRound', { path: 'spec.publish', value: 'New' }, 'Change it', { spec: { publish: 'New' } }],
+  [
+    'FederatedRound',
+    { path: 'spec.hierarchy.type', value: 'New' },
+    'Delete the campaign',
+    { spec: { hierarchy: { type: 'New' } } },
+  ],
   ['EdgeModel', { path: 'spec.outputs[].a' }, 'recreate the EdgeModel', { spec: { outputs: [{ a: 1 }] } }],
   ['PrivacyBudget', { path: 'account.a' }, 'Save the budget with its account', { account: { a: 1 } }],
   ['DeviceProfile', { path: 'spec.a', optional: true }, 'Set it, or delete the DeviceProfile', { spec: {} }],

@@ -78,7 +78,7 @@ function chooseRemedy(kind: string, { path, value, optional, maxItems }: Additio
 
 /** Whether users cannot edit the path. Only the operator writes an account. */
 function isLocked(kind: string, path: string): boolean {
-  const fields = Object.keys(KINDS.find((each) => each.kind === kind)?.immutable ?? {})
+  const fields = KINDS.find((each) => each.kind === kind)?.immutable ?? []
   const steps = `${path.replaceAll('[]', '')}.`
   return ['account', ...fields.map((field) => `spec.${field}`)].some((each) => steps.startsWith(`${each}.`))
 }

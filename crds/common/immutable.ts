@@ -1,20 +1,48 @@
-// Builds the CEL rules for immutable fields. The API server compares them after it has filled in the defaults.
+// Builds the CEL rules for immutable fields. The API server compares them after it has filled in the defaults. No rule
+// reads the status or has an exception, so the rules accept the revert of every edit that they accept.
+import type { Schema } from '../validation/schema.ts'
 import { type Rule, rule } from './rules.ts'
 
-/** The immutable fields of a spec. The value is a CEL expression under which two different values mean the same, or ''. */
-export type ImmutableFields = Readonly<Record<string, string>>
-
-/** The rules apply to the whole object. They reject adding, changing and removing a field, or anything inside it. */
-export function buildImmutableRules(kind: string, fields: ImmutableFields = {}): Rule[] {
-  return Object.entries(fields).map(([name, isEquivalent]) => {
-    const now = `self.spec.${name}`
-    const before = `oldSelf.spec.${name}`
-    const cases = [
-      `has(${now}) && has(${before}) && ${now} == ${before}`,
-      isEquivalent || `!has(${now}) && !has(${before})`,
-    ]
-    return rule(`(${cases.join(') || (')})`, `${name} cannot be changed: create another ${kind}`, {
-      fieldPath: `.spec.${name}`,
-    })
+/**
+ * The rules apply to the whole object. They reject adding, changing and removing a field, or anything inside it.
+ * @param fields paths in the spec, such as `hierarchy.type`; every object must have the parent of each
+ */
+export function buildImmutableRules(kind: string, spec: Schema, fields: readonly string[] = []): Rule[] {
+  return fields.map((field) => {
+    const now = `self.spec.${field}`
+    const before = `oldSelf.spec.${field}`
+    const schema = field.split('.').reduce((parent, name) => parent.properties?.[name] ?? {}, spec)
+    const comparisons = [(value: string) => value, ...listOrders(schema)].map(
+      (project) => `${project(now)} == ${project(before)}`,
+    )
+    return rule(
+      `(has(${now}) && has(${before}) && ${comparisons.join(' && ')}) || (!has(${now}) && !has(${before}))`,
+      `${field} cannot be changed: create another ${kind}`,
+      { fieldPath: `.spec.${field}` },
+    )
   })
+}
+
+/** Takes a CEL expression, and returns one for a part of its value. */
+type Projection = (value: string) => string
+
+/**
+ * Returns the order of each set and map-type list inside a value. The API server ignores that order when it compares
+ * such lists, but not when it compares the results of map(). The hub and the nodes depend on the order.
+ */
+function listOrders(schema: Schema, depth = 0): Projection[] {
+  const { items, properties = {} } = schema
+  if (!items)
+    return Object.entries(properties).flatMap(([name, field]) =>
+      listOrders(field, depth).map(
+        (inner) => (value: string) => `(has(${value}.${name}) ? ${inner(`${value}.${name}`)} : [])`,
+      ),
+    )
+  const item = `item${depth}`
+  const keys = (schema['x-kubernetes-list-map-keys'] ?? []).map((key) => `${item}.${key}`)
+  const parts = [
+    ...(schema['x-kubernetes-list-type'] === 'set' ? [item] : keys),
+    ...listOrders(items, depth + 1).map((inner) => inner(item)),
+  ]
+  return parts.map((part) => (value) => `${value}.map(${item}, ${part})`)
 }

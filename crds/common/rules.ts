@@ -33,13 +33,6 @@ export const validations = (...rules: Rule[]): { 'x-kubernetes-validations': Rul
   'x-kubernetes-validations': rules,
 })
 
-/** For a scalar that every release has. Other immutable fields belong in `immutable` of their kind. */
-export function immutable(kind: string, field: string): Rule {
-  return rule(`self.${field} == oldSelf.${field}`, `${field} cannot be changed: create another ${kind}`, {
-    fieldPath: `.${field}`,
-  })
-}
-
 /** Requires a field unless the CEL expression `exempt` holds. The error is a "Required value", as from a schema. */
 export const required = (field: string, exempt: string, message: string): Rule => ({
   ...rule(`has(self.${field}) || ${exempt}`, message, { fieldPath: `.${field}` }),

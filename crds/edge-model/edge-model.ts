@@ -4,7 +4,7 @@ import { Coverage, CoverageColumn } from '../common/coverage-fields.ts'
 import { QuantizationVerdict } from '#training/tflite/quantized/verdict.ts'
 import { Conditions, LabelSelector, ObservedGeneration } from '../common/kubernetes.ts'
 import { Inputs, inputsRules } from './inputs.ts'
-import { Outputs, outputsRules } from './outputs.ts'
+import { Outputs } from './outputs.ts'
 import { PrivacyStatus } from './privacy.ts'
 import { PublishTo } from './publish-to.ts'
 import { Quantization } from './quantization.ts'
@@ -62,7 +62,7 @@ export const EdgeModelSpec = z
         'Number of versions to keep besides the latest. The hub deletes the files of older ones, unless they are still needed, such as by a node, a pin, a rollback, an unfinished campaign or a pending export. If unset, all are kept.',
       ),
   })
-  .meta(validations(...inputsRules, ...outputsRules))
+  .meta(validations(...inputsRules))
   .describe('Desired state.')
 export type EdgeModelSpec = z.output<typeof EdgeModelSpec>
 

@@ -144,17 +144,7 @@ export const Inputs = z
     "Says how the data becomes the model's inputs, with one entry per input. An entry describes columns, an image or a recording. Columns are found by name, so their order in the file does not matter. Immutable. If unset, the model takes all columns except the labels, in file order.",
   )
 
-/** CEL ignores order when it compares sets or map-type lists, but not when it compares the results of map(). */
-const names = (object: string): string =>
-  `${object}.inputs.map(i, has(i.columns) ? i.columns.map(c, c.name) : [])`
-
 export const inputsRules = [
-  // Rejects a mere reordering. common/immutable.ts rejects all other changes.
-  rule(
-    `!has(self.inputs) || !has(oldSelf.inputs) || self.inputs != oldSelf.inputs || ${names('self')} == ${names('oldSelf')}`,
-    'inputs cannot be changed: create another EdgeModel',
-    { fieldPath: '.inputs' },
-  ),
   rule(
     '!has(self.inputs) || !has(self.outputs) || self.inputs.all(i, has(i.columns) || has(i.maskOf)) || self.outputs.all(o, !has(o.ahead))',
     'ahead forecasts the rows of a table and cannot be used with image or audio',

@@ -177,16 +177,3 @@ export const Outputs = z
   .describe(
     "Says how the data becomes labels. Immutable. If unset, the labels are the numbers in the data set's labelColumns, and classes are numbered from 0.",
   )
-
-/** CEL ignores order when it compares sets, but not when it compares the results of map(). */
-const classes = (object: string): string =>
-  `${object}.outputs.map(o, has(o.classes) ? o.classes.map(c, c) : [])`
-
-export const outputsRules = [
-  // Rejects a mere reordering. common/immutable.ts rejects all other changes.
-  rule(
-    `!has(self.outputs) || !has(oldSelf.outputs) || self.outputs != oldSelf.outputs || ${classes('self')} == ${classes('oldSelf')}`,
-    'outputs cannot be changed: create another EdgeModel',
-    { fieldPath: '.outputs' },
-  ),
-]

@@ -1,6 +1,5 @@
 // FederatedRound: a campaign that trains or evaluates an EdgeModel, or summarizes data.
 import * as z from 'zod'
-import type { ImmutableFields } from '../common/immutable.ts'
 import { Aggregation, aggregationRules } from './aggregation.ts'
 import { Hierarchy, hierarchyRules } from './hierarchy.ts'
 import { LateUpdates, lateUpdatesRules } from './late-updates.ts'
@@ -195,23 +194,19 @@ export type FederatedRoundSpec = z.output<typeof FederatedRoundSpec>
 
 export { FederatedRoundStatus } from './status.ts'
 
-export const IMMUTABLE_ROUND_FIELDS: ImmutableFields = {
-  modelRef: '',
-  dataset: '',
-  training: '',
-  evaluation: '',
-  aggregation: '',
-  privacy: '',
-  transfer: '',
-  survey: '',
-  personalization: '',
-  // The default may be spelled out or left out.
-  task: keepsDefault('task', 'Training'),
-  trainer: keepsDefault('trainer', 'Builtin'),
-}
-
-function keepsDefault(field: string, type: string): string {
-  const isDefault = (root: string): string =>
-    `(!has(${root}.spec.${field}) || ${root}.spec.${field}.type == '${type}')`
-  return `${isDefault('self')} && ${isDefault('oldSelf')}`
-}
+/** hierarchy.ts also guards `hierarchy.zones.nodeLabel`, whose parent may be added and removed. */
+export const IMMUTABLE_ROUND_FIELDS = [
+  'task',
+  'modelRef',
+  'dataset',
+  'trainer',
+  'training',
+  'evaluation',
+  'aggregation',
+  'privacy',
+  'transfer',
+  'survey',
+  'hierarchy.type',
+  'lateUpdates',
+  'personalization',
+]

@@ -97,8 +97,8 @@ const label = (self: string): string =>
 
 export const hierarchyRules: Rule[] = [
   rule(
-    `self.hierarchy.type == oldSelf.hierarchy.type && ${label('self')} == ${label('oldSelf')}`,
-    'hierarchy.type and hierarchy.zones.nodeLabel cannot be changed: create another FederatedRound',
+    `${label('self')} == ${label('oldSelf')}`,
+    'hierarchy.zones.nodeLabel cannot be changed: create another FederatedRound',
     { fieldPath: '.hierarchy' },
   ),
   rule(

@@ -1,7 +1,7 @@
 // spec.lateUpdates of a FederatedRound: how to handle an update that arrives after its round has closed.
 import * as z from 'zod'
 import { strategyType, acceptsSums } from './aggregation.ts'
-import { immutable, rule, type Rule } from '../common/rules.ts'
+import { rule, type Rule } from '../common/rules.ts'
 
 export const LateUpdates = z
   .enum(['Drop', 'Carry', 'Discount'])
@@ -12,7 +12,6 @@ export const LateUpdates = z
 
 /** Only strategies that sum updates can use late updates. Strategies that track or compare nodes cannot. */
 export const lateUpdatesRules: Rule[] = [
-  immutable('FederatedRound', 'lateUpdates'),
   rule(
     `self.lateUpdates == 'Drop' || ${acceptsSums.cel}`,
     `this strategy supports lateUpdates Drop only: Carry and Discount support ${acceptsSums.types}`,

@@ -33,21 +33,6 @@ const Column = z
     ),
   )
 
-/** CEL compares sets and map-type lists in any order, but not the results of map(). Nodes count by position. */
-const ORDERED_LISTS = [
-  'self.columns.map(c, c.name)',
-  'self.columns.map(c, has(c.binEdges) ? c.binEdges : [])',
-  'self.columns.map(c, has(c.categories) ? c.categories.map(x, x) : [])',
-]
-const OPTIONAL_LISTS = { groupBy: 'self.groupBy.categories.map(x, x)', quantiles: 'self.quantiles.map(x, x)' }
-const isUnchanged = (list: string): string => `${list} == ${list.replace('self', 'oldSelf')}`
-const keepsOrder = [
-  ...ORDERED_LISTS.map(isUnchanged),
-  ...Object.entries(OPTIONAL_LISTS).map(
-    ([field, list]) => `(!has(self.${field}) || !has(oldSelf.${field}) || ${isUnchanged(list)})`,
-  ),
-].join(' && ')
-
 export const StatisticsTask = z
   .object({
     columns: z
@@ -101,7 +86,6 @@ export const StatisticsTask = z
         'quantiles are estimated from bins: set binEdges for at least one column',
         { fieldPath: '.quantiles' },
       ),
-      rule(keepsOrder, 'the lists cannot be changed or reordered: create another FederatedRound'),
     ),
   )
   .describe('The statistics to compute. Minimum and maximum are not offered: each would reveal one row.')

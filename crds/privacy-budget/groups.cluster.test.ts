@@ -1,5 +1,4 @@
 // Tests that the API server rejects edits to what a budget or campaign protects, such as patients instead of rows.
-// e2e/compatibility/groups.oracle.test.ts tests the same setting across a rollback.
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import { captureRejection, createKubectl } from '../testing/cluster.ts'
@@ -26,11 +25,13 @@ it('keeps the groups of a budget, and rejects an account about another unit', as
   const account = { formatVersion: 3, revision: 1, groupBy, entries: [] }
   expect(await apply({ ...budget(), account: { ...account, formatVersion: 1 } })).toContain('another unit')
   expect(await apply({ ...budget(), account })).toBeUndefined()
+  // A budget that is created again keeps its account, even if a rollback dropped the columns from it.
+  expect(await apply({ ...budget({}, 'again'), account: { ...account, groupBy: undefined } })).toBeUndefined()
   for (const spec of [{ groupBy: ['visit'] }, { protects: 'Rows', groupBy: undefined }])
     expect(await apply({ ...budget(spec, 'copy'), account })).toContain('another unit')
 })
 
 it('lets no campaign for rows become one for groups', async () => {
   expect(await apply(round({ samplingRate: 0.1 }))).toBeUndefined()
-  expect(await apply(round({ samplingRate: 0.1, groupBy }))).toContain('changes the protected unit')
+  expect(await apply(round({ samplingRate: 0.1, groupBy }))).toContain('privacy cannot be changed')
 })

@@ -4,7 +4,7 @@ import * as z from 'zod'
 import { ORDERS } from '#federation/privacy/accountant.ts'
 import { BOUNDS } from '#federation/privacy/settings.ts'
 import { Conditions, ObjectName, ObservedGeneration } from '../common/kubernetes.ts'
-import { immutable, required, rule, validations } from '../common/rules.ts'
+import { required, rule, validations } from '../common/rules.ts'
 
 /** The newest format that this release can read. */
 export const ACCOUNT_FORMAT = 3
@@ -32,8 +32,6 @@ export const PrivacyBudgetSpec = z
   })
   .meta(
     validations(
-      immutable('PrivacyBudget', 'dataset'),
-      immutable('PrivacyBudget', 'protects'),
       required(
         'groupBy',
         "self.protects != 'Groups'",

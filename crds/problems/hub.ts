@@ -58,10 +58,10 @@ export const hubRejected = (
   conditions,
   brief: 'the hub rejects this object',
   message: (cause: string) =>
-    `the hub rejects this object: ${cause}. Undo the last edit, or after a rollback apply the original manifest again`,
+    `the hub rejects this object: ${cause}. Undo the last edit, or recreate the object if the field is immutable`,
   advice: critical(
     'The hub is running, but rejects this object, so the object makes no progress. Nodes keep serving.',
-    "Correct what the message names. If a rollback of Tributary dropped an immutable field, you can set it again. If the hub rejects that value, you can remove the field again. If the spec is right, read the hub's log.",
+    "Correct what the message names. If that field is immutable, recreate the object; before you delete an EdgeModel, save the versions that you need with tributary pull. If the spec is right, read the hub's log.",
     HUB_LOG,
   ),
 })

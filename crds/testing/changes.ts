@@ -24,11 +24,11 @@ const roundChange = (field: string, value: unknown): Change & { says: string } =
   says: `${field} cannot be changed: create another FederatedRound`,
 })
 
-const hierarchyChange = (name: string, hierarchy: unknown): Change & { says: string } => ({
-  name,
+const hierarchyChange = (field: string, hierarchy: unknown): Change & { says: string } => ({
+  name: `hierarchy.${field} of a FederatedRound`,
   stored: minimalRound({ hierarchy: { type: 'Zones' } }, 'immutable-tree'),
   change: { hierarchy },
-  says: 'hierarchy.type and hierarchy.zones.nodeLabel cannot be changed',
+  says: `hierarchy.${field} cannot be changed`,
 })
 
 const AGE = { name: 'age', binEdges: [0, 50] }
@@ -43,7 +43,7 @@ const reordering = (list: string, statistics: object): Change & { says: string }
   name: `the order of the ${list} of a Statistics task`,
   stored: statisticsRound({ task: { type: 'Statistics', statistics: LISTS } }, `ordered-${list}`),
   change: { task: { statistics } },
-  says: 'the lists cannot be changed or reordered: create another FederatedRound',
+  says: 'task cannot be changed: create another FederatedRound',
 })
 
 const METRICS = [
@@ -93,13 +93,22 @@ export const INVALID_CHANGES: (Change & { says: string })[] = [
   trainerChange('the masks of trees', { trees: { histograms: 'Plain' } }, treeRound({}, {}, 'fixed-trees')),
   trainerChange('the engine of trees', null, treeRound()),
   trainerChange('the engine, to trees', { type: 'Trees' }, minimalRound({ trainer: {} }, 'builtin')),
+  trainerChange(
+    'the learning rate of trees that had no settings',
+    { trees: { learningRate: 0.1 } },
+    treeRound({}, undefined, 'default-trees'),
+  ),
+  roundChange('trainer', {}),
+  roundChange('task', {}),
+  roundChange('privacy', { secureAggregation: {} }),
+  roundChange('aggregation', { maxSamples: 100 }),
   roundChange('dataset', 'other'),
   roundChange('training', { epochs: 7 }),
   roundChange('evaluation', { split: 'Random' }),
   roundChange('lateUpdates', 'Carry'),
   roundChange('personalization', { type: 'Ditto', ditto: { lambda: 1 } }),
-  hierarchyChange('the hierarchy type of a FederatedRound', { type: 'Flat', zones: null }),
-  hierarchyChange('the zone label of a FederatedRound', { zones: { nodeLabel: 'site' } }),
+  hierarchyChange('type', { type: 'Flat', zones: null }),
+  hierarchyChange('zones.nodeLabel', { zones: { nodeLabel: 'site' } }),
   {
     name: 'inputs of an EdgeModel',
     stored: minimalModel({ inputs: [{ columns: [{ name: 'a' }, { name: 'b' }] }] }, 'immutable-inputs'),
@@ -139,6 +148,18 @@ export const INVALID_CHANGES: (Change & { says: string })[] = [
     change: { outputs: [{ classes: ['jammed', 'free'] }] },
     says: 'outputs cannot be changed: create another EdgeModel',
   },
+  {
+    name: 'an output that gains a field',
+    stored: minimalModel({ outputs: [{ column: 'label' }] }, 'immutable-output-field'),
+    change: { outputs: [{ column: 'label', holds: 'Logits' }] },
+    says: 'outputs cannot be changed: create another EdgeModel',
+  },
+  {
+    name: 'an EdgeModel that gains inputs',
+    stored: minimalModel({}, 'immutable-no-inputs'),
+    change: { inputs: [namedInput('x')] },
+    says: 'inputs cannot be changed: create another EdgeModel',
+  },
 ]
 
 const zones = { minUpdates: '20%', deadlineSeconds: 7, controller: { whenLost: 'UseHub', port: 8444 } }
@@ -177,11 +198,6 @@ export const VALID_CHANGES: Change[] = [
     stored: minimalModel({}, 'no-source'),
     change: { source: null, promotion: { allowedNamespaces: ['production'] } },
   },
-  {
-    name: 'an explicit default trainer',
-    stored: minimalRound({}, 'default-trainer'),
-    change: { trainer: {} },
-  },
   ...['accuracy', 'mAP@0.5', 'macroF1'].map((metric, index) => ({
     name: `until with the metric ${metric} of a container trainer`,
     stored: containerRound(
@@ -197,9 +213,9 @@ export const VALID_CHANGES: Change[] = [
     change: { suspend: true },
   },
   {
-    name: 'an explicit default task, patience and publish',
+    name: 'patience and publish',
     stored: minimalRound({ evaluation: { metrics: ['auc'], split: 'Stratified' } }, 'mutable-best'),
-    change: { task: { type: 'Training' }, until: { metric: 'macroF1', patience: 3 }, publish: 'BestRound' },
+    change: { until: { metric: 'macroF1', patience: 3 }, publish: 'BestRound' },
   },
   {
     name: 'until with any metric for a loss of type Model',

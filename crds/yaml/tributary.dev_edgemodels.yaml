@@ -71,12 +71,16 @@ spec:
           required:
             - spec
           x-kubernetes-validations:
-            - rule: (has(self.spec.inputs) && has(oldSelf.spec.inputs) && self.spec.inputs == oldSelf.spec.inputs) ||
-                (!has(self.spec.inputs) && !has(oldSelf.spec.inputs))
+            - rule: "(has(self.spec.inputs) && has(oldSelf.spec.inputs) && self.spec.inputs == oldSelf.spec.inputs &&
+                self.spec.inputs.map(item0, (has(item0.columns) ? item0.columns.map(item1, item1.name) : []))
+                == oldSelf.spec.inputs.map(item0, (has(item0.columns) ? item0.columns.map(item1, item1.name) :
+                []))) || (!has(self.spec.inputs) && !has(oldSelf.spec.inputs))"
               message: "inputs cannot be changed: create another EdgeModel"
               fieldPath: .spec.inputs
-            - rule: (has(self.spec.outputs) && has(oldSelf.spec.outputs) && self.spec.outputs == oldSelf.spec.outputs) ||
-                (!has(self.spec.outputs) && !has(oldSelf.spec.outputs))
+            - rule: "(has(self.spec.outputs) && has(oldSelf.spec.outputs) && self.spec.outputs == oldSelf.spec.outputs &&
+                self.spec.outputs.map(item0, (has(item0.classes) ? item0.classes.map(item1, item1) : [])) ==
+                oldSelf.spec.outputs.map(item0, (has(item0.classes) ? item0.classes.map(item1, item1) : [])))
+                || (!has(self.spec.outputs) && !has(oldSelf.spec.outputs))"
               message: "outputs cannot be changed: create another EdgeModel"
               fieldPath: .spec.outputs
           properties:
@@ -1384,19 +1388,9 @@ spec:
                   minimum: 0
                   maximum: 10000
               x-kubernetes-validations:
-                - rule: "!has(self.inputs) || !has(oldSelf.inputs) || self.inputs != oldSelf.inputs || self.inputs.map(i,
-                    has(i.columns) ? i.columns.map(c, c.name) : []) == oldSelf.inputs.map(i, has(i.columns) ?
-                    i.columns.map(c, c.name) : [])"
-                  message: "inputs cannot be changed: create another EdgeModel"
-                  fieldPath: .inputs
                 - rule: "!has(self.inputs) || !has(self.outputs) || self.inputs.all(i, has(i.columns) || has(i.maskOf)) ||
                     self.outputs.all(o, !has(o.ahead))"
                   message: ahead forecasts the rows of a table and cannot be used with image or audio
-                  fieldPath: .outputs
-                - rule: "!has(self.outputs) || !has(oldSelf.outputs) || self.outputs != oldSelf.outputs || self.outputs.map(o,
-                    has(o.classes) ? o.classes.map(c, c) : []) == oldSelf.outputs.map(o, has(o.classes) ?
-                    o.classes.map(c, c) : [])"
-                  message: "outputs cannot be changed: create another EdgeModel"
                   fieldPath: .outputs
               description: Desired state.
             status:

@@ -80,6 +80,29 @@ spec:
               message: "metadata.name must have at most 63 characters: training pods are named after it"
               messageExpression: "'\"' + self.metadata.name + '\": metadata.name must have at most 63 characters: training
                 pods are named after it'"
+            - rule: "(has(self.spec.task) && has(oldSelf.spec.task) && self.spec.task == oldSelf.spec.task &&
+                (has(self.spec.task.statistics) ? (has(self.spec.task.statistics.columns) ?
+                self.spec.task.statistics.columns.map(item0, item0.name) : []) : []) ==
+                (has(oldSelf.spec.task.statistics) ? (has(oldSelf.spec.task.statistics.columns) ?
+                oldSelf.spec.task.statistics.columns.map(item0, item0.name) : []) : []) &&
+                (has(self.spec.task.statistics) ? (has(self.spec.task.statistics.columns) ?
+                self.spec.task.statistics.columns.map(item0, (has(item0.categories) ?
+                item0.categories.map(item1, item1) : [])) : []) : []) == (has(oldSelf.spec.task.statistics) ?
+                (has(oldSelf.spec.task.statistics.columns) ? oldSelf.spec.task.statistics.columns.map(item0,
+                (has(item0.categories) ? item0.categories.map(item1, item1) : [])) : []) : []) &&
+                (has(self.spec.task.statistics) ? (has(self.spec.task.statistics.groupBy) ?
+                (has(self.spec.task.statistics.groupBy.categories) ?
+                self.spec.task.statistics.groupBy.categories.map(item0, item0) : []) : []) : []) ==
+                (has(oldSelf.spec.task.statistics) ? (has(oldSelf.spec.task.statistics.groupBy) ?
+                (has(oldSelf.spec.task.statistics.groupBy.categories) ?
+                oldSelf.spec.task.statistics.groupBy.categories.map(item0, item0) : []) : []) : []) &&
+                (has(self.spec.task.statistics) ? (has(self.spec.task.statistics.quantiles) ?
+                self.spec.task.statistics.quantiles.map(item0, item0) : []) : []) ==
+                (has(oldSelf.spec.task.statistics) ? (has(oldSelf.spec.task.statistics.quantiles) ?
+                oldSelf.spec.task.statistics.quantiles.map(item0, item0) : []) : [])) || (!has(self.spec.task)
+                && !has(oldSelf.spec.task))"
+              message: "task cannot be changed: create another FederatedRound"
+              fieldPath: .spec.task
             - rule: (has(self.spec.modelRef) && has(oldSelf.spec.modelRef) && self.spec.modelRef == oldSelf.spec.modelRef)
                 || (!has(self.spec.modelRef) && !has(oldSelf.spec.modelRef))
               message: "modelRef cannot be changed: create another FederatedRound"
@@ -88,12 +111,34 @@ spec:
                 (!has(self.spec.dataset) && !has(oldSelf.spec.dataset))
               message: "dataset cannot be changed: create another FederatedRound"
               fieldPath: .spec.dataset
-            - rule: (has(self.spec.training) && has(oldSelf.spec.training) && self.spec.training == oldSelf.spec.training)
-                || (!has(self.spec.training) && !has(oldSelf.spec.training))
+            - rule: "(has(self.spec.trainer) && has(oldSelf.spec.trainer) && self.spec.trainer == oldSelf.spec.trainer &&
+                (has(self.spec.trainer.container) ? (has(self.spec.trainer.container.supplementalGroups) ?
+                self.spec.trainer.container.supplementalGroups.map(item0, item0) : []) : []) ==
+                (has(oldSelf.spec.trainer.container) ? (has(oldSelf.spec.trainer.container.supplementalGroups)
+                ? oldSelf.spec.trainer.container.supplementalGroups.map(item0, item0) : []) : [])) ||
+                (!has(self.spec.trainer) && !has(oldSelf.spec.trainer))"
+              message: "trainer cannot be changed: create another FederatedRound"
+              fieldPath: .spec.trainer
+            - rule: "(has(self.spec.training) && has(oldSelf.spec.training) && self.spec.training == oldSelf.spec.training
+                && (has(self.spec.training.frozenParameters) ? self.spec.training.frozenParameters.map(item0,
+                item0) : []) == (has(oldSelf.spec.training.frozenParameters) ?
+                oldSelf.spec.training.frozenParameters.map(item0, item0) : []) &&
+                (has(self.spec.training.adapters) ? (has(self.spec.training.adapters.targets) ?
+                self.spec.training.adapters.targets.map(item0, item0) : []) : []) ==
+                (has(oldSelf.spec.training.adapters) ? (has(oldSelf.spec.training.adapters.targets) ?
+                oldSelf.spec.training.adapters.targets.map(item0, item0) : []) : []) &&
+                (has(self.spec.training.adapters) ? (has(self.spec.training.adapters.alsoTrain) ?
+                self.spec.training.adapters.alsoTrain.map(item0, item0) : []) : []) ==
+                (has(oldSelf.spec.training.adapters) ? (has(oldSelf.spec.training.adapters.alsoTrain) ?
+                oldSelf.spec.training.adapters.alsoTrain.map(item0, item0) : []) : [])) ||
+                (!has(self.spec.training) && !has(oldSelf.spec.training))"
               message: "training cannot be changed: create another FederatedRound"
               fieldPath: .spec.training
-            - rule: (has(self.spec.evaluation) && has(oldSelf.spec.evaluation) && self.spec.evaluation ==
-                oldSelf.spec.evaluation) || (!has(self.spec.evaluation) && !has(oldSelf.spec.evaluation))
+            - rule: "(has(self.spec.evaluation) && has(oldSelf.spec.evaluation) && self.spec.evaluation ==
+                oldSelf.spec.evaluation && (has(self.spec.evaluation.metrics) ?
+                self.spec.evaluation.metrics.map(item0, item0) : []) == (has(oldSelf.spec.evaluation.metrics)
+                ? oldSelf.spec.evaluation.metrics.map(item0, item0) : [])) || (!has(self.spec.evaluation) &&
+                !has(oldSelf.spec.evaluation))"
               message: "evaluation cannot be changed: create another FederatedRound"
               fieldPath: .spec.evaluation
             - rule: (has(self.spec.aggregation) && has(oldSelf.spec.aggregation) && self.spec.aggregation ==
@@ -112,21 +157,25 @@ spec:
                 (!has(self.spec.survey) && !has(oldSelf.spec.survey))
               message: "survey cannot be changed: create another FederatedRound"
               fieldPath: .spec.survey
-            - rule: (has(self.spec.personalization) && has(oldSelf.spec.personalization) && self.spec.personalization ==
-                oldSelf.spec.personalization) || (!has(self.spec.personalization) &&
-                !has(oldSelf.spec.personalization))
+            - rule: (has(self.spec.hierarchy.type) && has(oldSelf.spec.hierarchy.type) && self.spec.hierarchy.type ==
+                oldSelf.spec.hierarchy.type) || (!has(self.spec.hierarchy.type) &&
+                !has(oldSelf.spec.hierarchy.type))
+              message: "hierarchy.type cannot be changed: create another FederatedRound"
+              fieldPath: .spec.hierarchy.type
+            - rule: (has(self.spec.lateUpdates) && has(oldSelf.spec.lateUpdates) && self.spec.lateUpdates ==
+                oldSelf.spec.lateUpdates) || (!has(self.spec.lateUpdates) && !has(oldSelf.spec.lateUpdates))
+              message: "lateUpdates cannot be changed: create another FederatedRound"
+              fieldPath: .spec.lateUpdates
+            - rule: "(has(self.spec.personalization) && has(oldSelf.spec.personalization) && self.spec.personalization ==
+                oldSelf.spec.personalization && (has(self.spec.personalization.localParameters) ?
+                (has(self.spec.personalization.localParameters.names) ?
+                self.spec.personalization.localParameters.names.map(item0, item0) : []) : []) ==
+                (has(oldSelf.spec.personalization.localParameters) ?
+                (has(oldSelf.spec.personalization.localParameters.names) ?
+                oldSelf.spec.personalization.localParameters.names.map(item0, item0) : []) : [])) ||
+                (!has(self.spec.personalization) && !has(oldSelf.spec.personalization))"
               message: "personalization cannot be changed: create another FederatedRound"
               fieldPath: .spec.personalization
-            - rule: (has(self.spec.task) && has(oldSelf.spec.task) && self.spec.task == oldSelf.spec.task) ||
-                ((!has(self.spec.task) || self.spec.task.type == 'Training') && (!has(oldSelf.spec.task) ||
-                oldSelf.spec.task.type == 'Training'))
-              message: "task cannot be changed: create another FederatedRound"
-              fieldPath: .spec.task
-            - rule: (has(self.spec.trainer) && has(oldSelf.spec.trainer) && self.spec.trainer == oldSelf.spec.trainer) ||
-                ((!has(self.spec.trainer) || self.spec.trainer.type == 'Builtin') &&
-                (!has(oldSelf.spec.trainer) || oldSelf.spec.trainer.type == 'Builtin'))
-              message: "trainer cannot be changed: create another FederatedRound"
-              fieldPath: .spec.trainer
           properties:
             apiVersion:
               type: string
@@ -271,15 +320,6 @@ spec:
                         - rule: "!has(self.quantiles) || self.columns.exists(c, has(c.binEdges))"
                           message: "quantiles are estimated from bins: set binEdges for at least one column"
                           fieldPath: .quantiles
-                        - rule: "self.columns.map(c, c.name) == oldSelf.columns.map(c, c.name) && self.columns.map(c, has(c.binEdges) ?
-                            c.binEdges : []) == oldSelf.columns.map(c, has(c.binEdges) ? c.binEdges : []) &&
-                            self.columns.map(c, has(c.categories) ? c.categories.map(x, x) : []) ==
-                            oldSelf.columns.map(c, has(c.categories) ? c.categories.map(x, x) : []) &&
-                            (!has(self.groupBy) || !has(oldSelf.groupBy) || self.groupBy.categories.map(x, x)
-                            == oldSelf.groupBy.categories.map(x, x)) && (!has(self.quantiles) ||
-                            !has(oldSelf.quantiles) || self.quantiles.map(x, x) == oldSelf.quantiles.map(x,
-                            x))"
-                          message: "the lists cannot be changed or reordered: create another FederatedRound"
                       description: "The statistics to compute. Minimum and maximum are not offered: each would reveal one row."
                   x-kubernetes-validations:
                     - rule: "!has(self.evaluation) || self.type == 'Evaluation'"
@@ -3204,11 +3244,10 @@ spec:
                   messageExpression: "'\"' + self.training.optimizer.type + '\": Scaffold requires training.optimizer.type SGD:
                     its control variates are mean gradients'"
                   fieldPath: .training.optimizer.type
-                - rule: "self.hierarchy.type == oldSelf.hierarchy.type && (has(self.hierarchy.zones) ?
-                    self.hierarchy.zones.nodeLabel : 'topology.kubernetes.io/zone') ==
+                - rule: "(has(self.hierarchy.zones) ? self.hierarchy.zones.nodeLabel : 'topology.kubernetes.io/zone') ==
                     (has(oldSelf.hierarchy.zones) ? oldSelf.hierarchy.zones.nodeLabel :
                     'topology.kubernetes.io/zone')"
-                  message: "hierarchy.type and hierarchy.zones.nodeLabel cannot be changed: create another FederatedRound"
+                  message: "hierarchy.zones.nodeLabel cannot be changed: create another FederatedRound"
                   fieldPath: .hierarchy
                 - rule: self.hierarchy.type != 'Zones' || self.aggregation.strategy.type in ['FedAvg', 'FedAvgM', 'FedAdagrad',
                     'FedAdam', 'FedYogi', 'FedProx']
@@ -3222,9 +3261,6 @@ spec:
                   message: "hierarchy.zones.deadlineSeconds must be less than completion.deadlineSeconds: a zone must upload
                     before the round closes"
                   fieldPath: .hierarchy.zones.deadlineSeconds
-                - rule: self.lateUpdates == oldSelf.lateUpdates
-                  message: "lateUpdates cannot be changed: create another FederatedRound"
-                  fieldPath: .lateUpdates
                 - rule: self.lateUpdates == 'Drop' || self.aggregation.strategy.type in ['FedAvg', 'FedAvgM', 'FedAdagrad',
                     'FedAdam', 'FedYogi', 'FedProx']
                   message: "this strategy supports lateUpdates Drop only: Carry and Discount support FedAvg, FedAvgM,

@@ -79,7 +79,7 @@ function needsNewField(rule: string, before: Schema, after: Schema): boolean {
 /** Whether the rule accepts a field of the spec as long as it is unchanged, and the release could not change it either. */
 function guardsImmutableField(rule: string, before: Schema): boolean {
   const [, field] =
-    /^\(has\(self\.spec\.(\w+)\) && has\(oldSelf\.spec\.\1\) && self\.spec\.\1 == oldSelf\.spec\.\1\) \|\| /.exec(
+    /^\(has\(self\.spec\.([\w.]+)\) && has\(oldSelf\.spec\.\1\) && self\.spec\.\1 == oldSelf\.spec\.\1\b/.exec(
       rule,
     ) ?? []
   const spec = before.properties?.['spec']

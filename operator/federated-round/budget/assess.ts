@@ -80,7 +80,7 @@ export const assessBudgets = memoize((observed: Observation): BudgetVerdict | un
   if (dropped)
     return denied(
       'BudgetUnreadable',
-      `PrivacyBudget ${dropped.name} has lost spec.groupBy in a rollback: apply its manifest again`,
+      `PrivacyBudget ${dropped.name} has lost spec.groupBy in a rollback: save it with kubectl get -o yaml, delete it, and create it again with groupBy and the saved account`,
     )
   return findMissingGuarantee(campaign, items) ?? reserve(observed, hub.state, items)
 })

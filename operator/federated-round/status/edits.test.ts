@@ -137,8 +137,10 @@ describe('a running campaign', () => {
       template: { priorityClassName: 'high' },
       ...zones(),
     }
-    const mutable = Object.keys(FederatedRoundSpec.shape).filter((name) => !(name in IMMUTABLE_ROUND_FIELDS))
-    expect([...Object.keys(edits), 'lateUpdates'].sort()).toEqual(mutable.sort())
+    const mutable = Object.keys(FederatedRoundSpec.shape).filter(
+      (name) => !IMMUTABLE_ROUND_FIELDS.includes(name),
+    )
+    expect(Object.keys(edits).sort()).toEqual(mutable.sort())
     const listChanging = (part: 'spec' | 'metadata'): string[] =>
       Object.entries(edits).flatMap(([name, value]) =>
         isDeepStrictEqual(build({ [name]: value })[part], build({})[part]) ? [] : name,

@@ -91,7 +91,13 @@ spec:
             - rule: "!has(self.account) || self.account.formatVersion > 3 || ((self.account.formatVersion == 3 || self.spec.protects != 'Groups') && (!has(self.account.groupBy) || (has(self.spec.groupBy) && self.account.groupBy == self.spec.groupBy)))"
               message: "account is about another unit than spec.protects and spec.groupBy: leave it out of the manifest"
               fieldPath: .account
-            - rule: (has(self.spec.groupBy) && has(oldSelf.spec.groupBy) && self.spec.groupBy == oldSelf.spec.groupBy) || (!has(self.spec.groupBy) && !has(oldSelf.spec.groupBy))
+            - rule: (has(self.spec.dataset) && has(oldSelf.spec.dataset) && self.spec.dataset == oldSelf.spec.dataset) || (!has(self.spec.dataset) && !has(oldSelf.spec.dataset))
+              message: "dataset cannot be changed: create another PrivacyBudget"
+              fieldPath: .spec.dataset
+            - rule: (has(self.spec.protects) && has(oldSelf.spec.protects) && self.spec.protects == oldSelf.spec.protects) || (!has(self.spec.protects) && !has(oldSelf.spec.protects))
+              message: "protects cannot be changed: create another PrivacyBudget"
+              fieldPath: .spec.protects
+            - rule: (has(self.spec.groupBy) && has(oldSelf.spec.groupBy) && self.spec.groupBy == oldSelf.spec.groupBy && self.spec.groupBy.map(item0, item0) == oldSelf.spec.groupBy.map(item0, item0)) || (!has(self.spec.groupBy) && !has(oldSelf.spec.groupBy))
               message: "groupBy cannot be changed: create another PrivacyBudget"
               fieldPath: .spec.groupBy
           properties:
@@ -151,12 +157,6 @@ spec:
                 - epsilon
                 - delta
               x-kubernetes-validations:
-                - rule: self.dataset == oldSelf.dataset
-                  message: "dataset cannot be changed: create another PrivacyBudget"
-                  fieldPath: .dataset
-                - rule: self.protects == oldSelf.protects
-                  message: "protects cannot be changed: create another PrivacyBudget"
-                  fieldPath: .protects
                 - rule: has(self.groupBy) || self.protects != 'Groups'
                   message: "protects: Groups needs the columns that identify a group"
                   fieldPath: .groupBy
