@@ -8,7 +8,6 @@ import { AgentAccessError, type AgentConnection } from '../collector/predictions
 import { MAX_TFLITE_BYTES } from '../model-server/store/tflite-files.ts'
 import type { ModelName } from '../model-server/store/verify.ts'
 import { OfferError, type OfferSource } from './offer.ts'
-import { isUnknownPath } from './released-messages.ts'
 
 const TIMEOUT_MS = 30_000
 const MAX_ERROR_BYTES = 64 * 1024
@@ -65,7 +64,6 @@ async function readBody(response: IncomingMessage, limit: number): Promise<Buffe
 
 async function readError(response: IncomingMessage): Promise<string> {
   const text = (await readBody(response, MAX_ERROR_BYTES)).toString()
-  if (isUnknownPath(text)) return 'it is too old to provide .tflite files; upgrade it'
   try {
     return String((JSON.parse(text) as { error: unknown }).error)
   } catch {

@@ -1,5 +1,4 @@
 // Remembers rollbacks and data loss. A status may show either only for seconds, which a scrape would miss.
-import { parseRejection } from '#crds/problems/released-messages.ts'
 import type { ReadonlyCache } from '../kube/cache.ts'
 import type { Key } from '../kube/types.ts'
 import { toKey } from '../kube/types.ts'
@@ -42,7 +41,7 @@ function findRejection(before: EdgeModelResource, after: EdgeModelResource): Rol
   const known = new Set([...(previous.refusedVersions ?? []), ...listRequestedRejections(after)])
   const version = current.refusedVersions?.findLast((each) => !known.has(each))
   if (version === undefined) return undefined
-  const { gate = '' } = current.rejection ?? parseRejection(current.lastRejection) ?? {}
+  const { gate = '' } = current.rejection ?? {}
   return { version: String(version), reason: gate === '' ? 'NodesFailed' : 'GateFailed', gate }
 }
 

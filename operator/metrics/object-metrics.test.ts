@@ -312,26 +312,34 @@ describe('models', () => {
 
 describe('rollbacks', () => {
   const before = model('Measuring', { rollout: { heldNodes: 0, refusedVersions: [2] } })
-  const after = (lastRejection: string, rollout: object = {}) =>
-    model('RollingOut', { rollout: { heldNodes: 0, refusedVersions: [2, 3], lastRejection } }, { rollout })
-  const GATE = 'version 3 failed errorRate on edge-1: measured 0.5'
+  const after = (cause: { reason: string; gate?: string }, rollout: object = {}) =>
+    model(
+      'RollingOut',
+      { rollout: { heldNodes: 0, refusedVersions: [2, 3], rejection: { version: 3, ...cause } } },
+      { rollout },
+    )
+  const GATE = { reason: 'GateFailed', gate: 'errorRate' }
 
   it.each([
     { name: 'a failed gate', changes: [before, after(GATE)], want: ['reason="GateFailed",gate="errorRate"'] },
     {
       name: 'failed nodes',
-      changes: [before, after('version 3 failed on 1 node')],
+      changes: [before, after({ reason: 'NodesFailed' })],
       want: ['reason="NodesFailed",gate=""'],
     },
-    { name: 'an abort', changes: [before, after('aborted', { abort: { version: 3 } })], want: [] },
+    {
+      name: 'an abort',
+      changes: [before, after({ reason: 'Aborted' }, { abort: { version: 3 } })],
+      want: [],
+    },
     {
       name: 'a rejection by the user',
-      changes: [before, after('rejected', { reject: { versions: [3] } })],
+      changes: [before, after({ reason: 'Rejected' }, { reject: { versions: [3] } })],
       want: [],
     },
     {
       name: 'a lost version that the user skipped',
-      changes: [before, { ...after('skipped'), spec: { recovery: { skipVersions: [3] } } }],
+      changes: [before, { ...after({ reason: 'Rejected' }), spec: { recovery: { skipVersions: [3] } } }],
       want: [],
     },
     { name: 'a rollback before the start', changes: [after(GATE), after(GATE)], want: [] },

@@ -2,11 +2,9 @@
 import type { FederatedRoundStatus } from '../../federated-round/status.ts'
 import type { ProblemDetails } from '../details.ts'
 import { listNodeReasons } from '../nodes/reasons.ts'
-import { parseCampaignDetails } from '../released-messages.ts'
 
 interface Reported {
   reason: string
-  message?: string | undefined
   details?: ProblemDetails | undefined
 }
 
@@ -32,20 +30,17 @@ export const isExclusionReason = (reason: string): boolean => EXCLUSIONS.include
 export const isShortageReason = (reason: string): boolean =>
   isExclusionReason(reason) || reason === 'DataAllowanceTooSmall'
 
-export const getDetails = ({ details, message = '' }: Reported): ProblemDetails =>
-  details ?? parseCampaignDetails(message)
-
 /** Whether problems of individual nodes explain the campaign's problem. False if too few nodes match the campaign. */
 export function isCausedByNodes(problem: Reported): boolean {
   // Do not blame nodes that are excluded on purpose. For example, a node may be switched off outside training windows.
   if (isShortageReason(problem.reason)) return false
-  const { matchingNodes, requiredUpdates = 0 } = getDetails(problem)
+  const { matchingNodes, requiredUpdates = 0 } = problem.details ?? {}
   if (matchingNodes !== undefined) return matchingNodes >= requiredUpdates
   return TOO_FEW_UPDATES.includes(problem.reason) && !hasQuorum(problem)
 }
 
 /** Whether the attempt received enough updates. If it failed anyway, the strategy could not merge that many updates. */
 export function hasQuorum(problem: Reported): boolean {
-  const { receivedUpdates = 0, requiredUpdates = Infinity } = getDetails(problem)
+  const { receivedUpdates = 0, requiredUpdates = Infinity } = problem.details ?? {}
   return receivedUpdates >= requiredUpdates
 }

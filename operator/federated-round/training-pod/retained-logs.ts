@@ -1,7 +1,6 @@
 // Keeps a few pods of a campaign that has ended, because only a trainer's log has the details of a failure. Pure.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { getCampaignType } from '#crds/federated-round/spec-access.ts'
-import { parseParticipantDetails } from '#crds/problems/released-messages.ts'
 import type { Observation } from '../types.ts'
 import { findTrainersToStop } from './stopped-trainers.ts'
 
@@ -23,7 +22,7 @@ export function findRetainedPods(observed: Observation, status: FederatedRoundSt
   if (!ended || !getCampaignType(observed.campaign.spec).runsUserCode) return { names: new Set() }
   const until = Date.parse(ended.lastTransitionTime) + UNFINISHED_POD_MS
   const nodes = (status.participants ?? [])
-    .filter(({ message, details = parseParticipantDetails(message) }) => details.hasTrainerLog)
+    .filter(({ details }) => details?.hasTrainerLog)
     .slice(0, MAX_RETAINED_PODS)
     .map(({ node }) => node)
   const stopping = new Set(findTrainersToStop(observed))

@@ -1,9 +1,8 @@
 // Follows a campaign's problem to its root: the hub, the model, a profile or the nodes.
 import { findCondition } from '#crds/common/find-condition.ts'
 import { type Advice, critical } from '#crds/problems/advice.ts'
-import { getDetails, hasQuorum, TOO_FEW_UPDATES } from '#crds/problems/campaign/causes.ts'
+import { hasQuorum, TOO_FEW_UPDATES } from '#crds/problems/campaign/causes.ts'
 import { LIST_NODES } from '#crds/problems/commands.ts'
-import { parseParticipantDetails } from '#crds/problems/released-messages.ts'
 import { getTrees } from '#crds/federated-round/spec-access.ts'
 import type { Finding } from '../finding.ts'
 import type { Campaign, Profile } from '../snapshot.ts'
@@ -58,7 +57,7 @@ export function findOuterCause(problem: Problem, { campaign, scope, context }: C
 }
 
 function findEmptyProfile(problem: Problem, { campaign, scope, context }: Case): Finding | undefined {
-  const { matchingNodes = Infinity, requiredUpdates = 0 } = getDetails(problem)
+  const { matchingNodes = Infinity, requiredUpdates = 0 } = problem.details ?? {}
   const { participants, evaluators } = campaign.spec
   const lacksScores = problem.reason === 'EvaluatorsMissing'
   if (!lacksScores && matchingNodes >= requiredUpdates) return undefined
@@ -70,7 +69,7 @@ function findEmptyProfile(problem: Problem, { campaign, scope, context }: Case):
 /** Replaces the advice where one reason covers different causes. */
 export function refineAdvice(problem: Problem, subject: Case): Problem {
   const { reason, advice } = problem
-  const { matchingNodes } = getDetails(problem)
+  const { matchingNodes } = problem.details ?? {}
   const replace = (better: Advice): Problem => ({
     ...problem,
     advice: { ...better, severity: advice.severity },
@@ -99,8 +98,7 @@ export function findProfileCause(problem: NodeProblem, subject: Case): Finding |
   // The status does not tell which profile a node follows, and evaluators have their own.
   if (!profile || others.length > 0 || campaign.spec.evaluators) return undefined
   const { name } = profile.metadata
-  const { message = '', details = parseParticipantDetails(message) } =
-    campaign.status?.participants?.find((each) => each.reason === reason) ?? {}
+  const { details = {} } = campaign.status?.participants?.find((each) => each.reason === reason) ?? {}
   if (reason === 'NodeUnreachable' || (reason === 'NodeNotReady' && details.isOffline)) {
     const root = findRoot(context, toNeighborKey(scope, 'DeviceProfile', name), ['NodesNotReady'])
     return root && { ...escalate(root, advice.severity), nodes }

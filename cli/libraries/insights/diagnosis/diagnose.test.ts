@@ -331,29 +331,22 @@ describe('a rollout', () => {
 
   it.each([
     [
-      'version 2 failed errorRate on a: measured 40 %',
+      { reason: 'GateFailed', gate: 'errorRate' },
       'Warning',
       'Version 2 failed the gate errorRate. Its connected nodes have rolled back to version 1.',
     ],
-    [
-      'version 2 failed on 1 node (a ModelUnusable); maxFailedNodes is 0',
-      'Warning',
-      'more nodes than maxFailedNodes',
-    ],
-    ['version 2 was aborted by spec.rollout.abort', 'Info', 'Version 2 was aborted on request.'],
-    ['version 2 was rejected before the hub was restored', 'Warning', 'the connected nodes have rolled back'],
-    [
-      'in the words of a newer hub',
-      'Warning',
-      'The version was rejected, and the connected nodes have rolled back.',
-    ],
-  ])('explains the rollback "%s"', (message, severity, cause) => {
+    [{ reason: 'NodesFailed' }, 'Warning', 'more nodes than maxFailedNodes'],
+    [{ reason: 'Aborted' }, 'Info', 'Version 2 was aborted on request.'],
+    [{ reason: 'Other' }, 'Warning', 'The version was rejected, and the connected nodes have rolled back.'],
+  ])('explains a rollback after %j', (why, severity, cause) => {
+    const message = 'in any words'
+    const status = { rollout: { ...rollout, rejection: { version: 2, ...why } } }
     const conditions = [
       condition('Ready', 'True', 'RolledBack', message),
       condition('RolledOut', 'False', 'RolledBack', message),
       gateFailed,
     ]
-    expect(diagnose(fleet({ models: [model(conditions, { rollout })] }))).toMatchObject([
+    expect(diagnose(fleet({ models: [model(conditions, status)] }))).toMatchObject([
       { reason: 'RolledBack', severity, detail: message, cause: expect.stringContaining(cause) as string },
     ])
   })
@@ -486,13 +479,22 @@ describe('actuators in fail-safe', () => {
 it("follows a report without predictions to the model of the condition's data set", () => {
   const datasets = ['speed', 'jams'].map((name) => ({ name, sensor: 'segments', report: { model: name } }))
   const { spec } = profileWithSensor({ datasets, actuators: [] })
-  const diagnoseReport = (reason: string, message: string) =>
+  const diagnoseReport = (reason: string, message: string, named?: string[]) =>
     diagnose(
       fleet({
-        profiles: [profile({ conditions: [condition('Reporting', 'False', reason, message)] }, spec)],
+        profiles: [
+          profile(
+            {
+              conditions: [
+                { ...condition('Reporting', 'False', reason, message), details: { datasets: named } },
+              ],
+            },
+            spec,
+          ),
+        ],
       }),
     )
-  expect(diagnoseReport('AgentUnreachable', '1 node: a: jams: no model')).toMatchObject([
+  expect(diagnoseReport('AgentUnreachable', '1 node: a: jams: no model', ['jams'])).toMatchObject([
     { command: 'kubectl tributary why -n city em/jams' },
   ])
   expect(diagnoseReport('ModelNotServed', 'data set jams: no serving')).toMatchObject([

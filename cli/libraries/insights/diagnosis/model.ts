@@ -5,7 +5,6 @@ import { DESCRIBE_MODEL, SHOW_ROLLOUT, DESCRIBE_SITE } from '#crds/problems/comm
 import { listModelNotes } from '#crds/problems/model/notes.ts'
 import { AGENT_ADVICE, atSite } from '#crds/problems/nodes/reasons.ts'
 import { DESCRIBE_AGENT } from '#crds/problems/nodes/row.ts'
-import { parseRejection } from '#crds/problems/released-messages.ts'
 import type { Model } from '../snapshot.ts'
 import { type ConditionProblem, listProblems } from '#crds/problems/conditions.ts'
 import { type Context, createScope, toHubOrOwnSymptom } from './context.ts'
@@ -108,8 +107,8 @@ function refineRollout(model: Model, rollout: Problem, gates: Problem | undefine
 
 const REQUESTS: Partial<Record<string, string>> = { Aborted: 'aborted', Rejected: 'rejected' }
 
-function explainRollback({ spec, status }: Model, { reason, advice, message }: Problem): Advice {
-  const { version, reason: cause = '', gate } = status?.rollout?.rejection ?? parseRejection(message) ?? {}
+function explainRollback({ spec, status }: Model, { reason, advice }: Problem): Advice {
+  const { version, reason: cause = '', gate } = status?.rollout?.rejection ?? {}
   const stable = status?.rollout?.stableVersion
   const target = stable === undefined ? '' : ` to version ${stable}`
   const progress = reason === 'RolledBack' ? 'Its connected nodes have rolled' : 'Its nodes are rolling'

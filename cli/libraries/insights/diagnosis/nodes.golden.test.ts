@@ -93,10 +93,7 @@ it('records when a node that cannot train is a problem of its profile', () => {
   const profiles = [profile({ readyNodes: 2 })]
   const changes = [{ ready: 'False' }, { ready: 'Unknown' }, { unschedulable: true }] as const
   const current = changes.map((change) => reconciled({ nodes: [aNode('a', change), aNode('b'), aNode('c')] }))
-  const released = ['the node has not been Ready since 2026-01-01T00:00:00Z', 'the node is cordoned'].map(
-    (message) => campaign({ participants: [{ node: 'a', reason: 'NodeNotReady', message }] }),
-  )
-  const lines = [...current, ...released].flatMap((each) => [
+  const lines = current.flatMap((each) => [
     each.status?.participants?.[0]?.message ?? '',
     ...why({ campaigns: [each], profiles }),
   ])
@@ -140,11 +137,6 @@ it('records which model a profile without predictions points to', () => {
     reconcile(served, 'jams'),
     reconcile(served, 'jams', 'speed'),
     reconcile(served, ...Array<string>(20).fill('jams'), 'speed'),
-    {
-      conditions: [
-        condition('Reporting', 'False', 'AgentUnreachable', '1 node: a: jams: of a released operator'),
-      ],
-    },
   ]
   const lines = statuses.flatMap((status) => [
     status.conditions?.find(({ type }) => type === 'Reporting')?.message ?? '',

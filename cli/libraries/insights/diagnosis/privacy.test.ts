@@ -6,6 +6,13 @@ import { diagnose } from './diagnose.ts'
 
 const getNext = (...campaigns: Campaign[]) => diagnose(fleet({ campaigns }))[0]?.next
 
+function lackingNodes(matchingNodes: number, requiredUpdates: number): Campaign {
+  const details = { matchingNodes, requiredUpdates }
+  return campaign({
+    conditions: [{ ...condition('ParticipantsAvailable', 'False', 'NotEnoughNodes'), details }],
+  })
+}
+
 it.each([
   [0, /type that the message names.* next was created since, but has not started/],
   [1, /^No action is needed: campaign next has started/],
@@ -19,18 +26,13 @@ it.each([
   [4, 'lower spec.privacy.secureAggregation.minMembers'],
   [5, 'lower spec.completion.minUpdates'],
 ])('names the limit that can be lowered for %i nodes and groups of 5', (nodes, want) => {
-  const message = `${nodes} of ${nodes} matching nodes can train, a round needs 6`
-  const conditions = [condition('ParticipantsAvailable', 'False', 'NotEnoughNodes', message)]
-  const plain = campaign({ conditions })
+  const plain = lackingNodes(nodes, 6)
   const privacy = { secureAggregation: { minMembers: 5, maxChange: 1 } }
   expect(getNext({ ...plain, spec: { ...plain.spec, privacy } })).toContain(want)
 })
 
 it('names the settings of trees if two nodes cannot mask their histograms', () => {
-  const message = '2 of 2 matching nodes can train, a round needs 3'
-  const plain = campaign({
-    conditions: [condition('ParticipantsAvailable', 'False', 'NotEnoughNodes', message)],
-  })
+  const plain = lackingNodes(2, 3)
   const next = getNext({ ...plain, spec: { ...plain.spec, trainer: { type: 'Trees' } } })
   expect(next).toMatch(/spec.trainer.trees.minMembers.*spec.trainer.trees.histograms Plain/)
 })

@@ -6,7 +6,6 @@ import { critical, info } from '#crds/problems/advice.ts'
 import { COLLECTOR_LOGS, DESCRIBE_PROFILE } from '#crds/problems/commands.ts'
 import { groupNodes } from '#crds/problems/nodes/groups.ts'
 import { listNodeReasons } from '#crds/problems/nodes/reasons.ts'
-import { namesDataset } from '#crds/problems/released-messages.ts'
 import type { Finding, NodeGroup } from '../finding.ts'
 import type { Profile } from '../snapshot.ts'
 import { type ConditionProblem, listProblems } from '#crds/problems/conditions.ts'
@@ -71,9 +70,8 @@ function listActuatorModels({ spec, status }: Profile): string[] {
 
 /** Those of the data sets that the condition names come first. */
 function listReportedModels({ spec, status }: Profile): string[] {
-  const { message = '', details } = findCondition({ status }, 'Reporting') ?? {}
-  const isNamed = (dataset: string) =>
-    Number(details?.datasets?.includes(dataset) ?? namesDataset(message, dataset))
+  const { details } = findCondition({ status }, 'Reporting') ?? {}
+  const isNamed = (dataset: string) => Number(details?.datasets?.includes(dataset) ?? false)
   return listReports(spec)
     .toSorted((a, b) => isNamed(b.dataset) - isNamed(a.dataset))
     .map(({ model }) => model)
