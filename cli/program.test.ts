@@ -75,11 +75,9 @@ it.each([
   ['check wear -o yaml', 'Allowed choices are json'],
   ['rollout reject wear', "required option '--version <version>'"],
   ['rollout undo wear --to-revision x', "'--to-revision <version>' argument 'x' is invalid"],
-  ...['', 'run ', 'model inspect ', 'rollout ', 'rollout abort ', 'rollout undo ', 'rollout reject '].map(
-    (command) => [`${command}--version`, packageDescription.version],
-  ),
+  ['--version', packageDescription.version],
+  ['run --version', "unknown option '--version'"],
   ['rollout undo wear --version', 'argument missing'],
-  ['rollout undo -V', packageDescription.version],
 ])('`%s` runs nothing and prints %j', (line, text) => {
   expect(parse(line)).toEqual({ printed: expect.stringContaining(text) as string })
 })

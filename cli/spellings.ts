@@ -1,9 +1,8 @@
 // Spellings that every command accepts alike, whichever of them its own definition uses.
-import { Command, Option } from 'commander'
+import { Command } from 'commander'
 import { addConnectionOptions, createOutputOption } from './cluster/options.ts'
 
 export function addSharedSpellings(program: Command): void {
-  for (const command of program.commands) inheritVersionFlag(program, command)
   for (const command of listCommands(program)) {
     if (hasFlag(command, '--json')) addJsonOutput(command)
     if (command.commands.some((child) => hasFlag(child, '--namespace'))) forwardConnectionFlags(command)
@@ -16,24 +15,6 @@ function listCommands(command: Command): Command[] {
 
 function hasFlag({ options }: Command, flag: string): boolean {
   return options.some(({ long }) => long === flag)
-}
-
-/** Releases up to 0.2.0 accept --version after any command. Where it names a model's version, -V remains. */
-function inheritVersionFlag(program: Command, command: Command): void {
-  if (hasFlag(command, '--version')) return
-  const isTaken = command.commands.some((child) => hasFlag(child, '--version'))
-  const printVersion = (): unknown => program.parse(['--version'], { from: 'user' })
-  command.addOption(new Option('-V, --version').hideHelp()).on('option:version', printVersion)
-  if (!isTaken) return
-  // Without a model's name, the flag can only ask for the program's version.
-  command.hook('preSubcommand', ({ args }) => {
-    if (args.length === 2 && args[1] === '--version') printVersion()
-  })
-  for (const child of command.enablePositionalOptions().commands) {
-    inheritVersionFlag(program, child)
-    if (!child.options.some(({ short }) => short === '-V'))
-      child.addOption(new Option('-V').hideHelp()).on('option:V', printVersion)
-  }
 }
 
 /** In `model`, --output names a tensor. */
