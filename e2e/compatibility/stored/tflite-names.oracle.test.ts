@@ -45,6 +45,5 @@ it(
     expect(listKernels(exported.map(({ name }) => name)).toSorted()).toEqual(KERNELS)
     const again = present.importTflite(applyRecipe(onnx, FORM_KEY) ?? expect.fail())
     expect(readModel(again.onnx).initializers).toEqual(after)
-    expect(again.notes.join()).not.toContain('recheck')
   },
 )

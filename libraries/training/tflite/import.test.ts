@@ -57,11 +57,9 @@ describe('importing a .tflite file', () => {
     expect(listWeights(name)).toEqual(layers.split(' ').flatMap((each) => [`${each}.kernel`, `${each}.bias`]))
   })
 
-  it('names fused layers correctly, and notes that release 0.3.0 did not', () => {
-    const { onnx, notes } = importTflite(createFusedCnn())
+  it('names fused layers correctly', () => {
+    const { onnx } = importTflite(createFusedCnn())
     expect([...readModel(onnx).initializers.keys()]).toEqual(listWeights('cnn'))
-    expect(notes.join()).toContain('another layer: 2, such as "conv2d.kernel"; recheck frozenParameters')
-    expect(importTflite(readFixture('cnn')).notes.join()).not.toContain('recheck')
   })
 
   it('unfolds Rescaling, and so warns if image divides the pixels again', () => {

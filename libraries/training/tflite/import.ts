@@ -64,13 +64,12 @@ export function importTflite(bytes: Uint8Array, data = ''): ImportedModel {
   const metadata = source.metadata.filter(({ name }) => !OUTDATED_METADATA.has(name))
   const separated = separateWeights({ ...source, metadata })
   assertDataWithinLimit(listTensors(separated.model), bytes.length)
-  const { model, weights, addedBiases, copies, renamed, rescaled } = unfoldRescaling(separated)
+  const { model, weights, addedBiases, copies, rescaled } = unfoldRescaling(separated)
   const recorded = writeOnnx({ model, weights })
   const dropped = source.metadata.filter(({ name }) => OUTDATED_METADATA.has(name))
   const notes = [
     ...(addedBiases > 0 ? [`layers without a bias got one, starting at zero: ${addedBiases}`] : []),
     ...(copies > 0 ? [`weights that shared a constant got their own copy: ${copies}`] : []),
-    ...noteRenamed(renamed),
     ...rescaled.map(noteRescaled),
     ...dropped.map(({ name }) => `metadata ${quote(name)} describes the original file only, and was dropped`),
   ]
@@ -101,15 +100,6 @@ function writeOnnx({ model, weights }: Pick<SeparatedModel, 'model' | 'weights'>
 
 function noteRescaled(kernel: string): string {
   return `${quote(kernel)} seems to contain Rescaling(1/255), which is now a MUL before it`
-}
-
-function noteRenamed(renamed: readonly string[]): string[] {
-  const [first] = renamed
-  if (first === undefined) return []
-  return [
-    `weights that release 0.3.0 named after another layer: ${renamed.length}, such as ${quote(first)}; recheck ` +
-      'frozenParameters and other settings that were written for those names',
-  ]
 }
 
 function assertUnprepared(model: TfliteModel): void {

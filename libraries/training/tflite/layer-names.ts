@@ -5,12 +5,6 @@
  */
 import type { Operator, Tensor } from './file/model.ts'
 
-export interface LayerName {
-  readonly name: string
-  /** Whether release 0.3.0, which took the first layer in the list, chose another one. */
-  readonly isCorrected: boolean
-}
-
 /** One entry of a tensor's name, such as the operation `Conv2D` of the layer `conv1`. */
 interface Origin {
   readonly layer: string
@@ -24,7 +18,7 @@ const FUSED_ACTIVATION = /^(relu|tanh)/i
 export function nameLayers(
   operators: readonly Operator[],
   hasKernel: (operator: Operator) => boolean,
-): (LayerName & { operator: Operator })[] {
+): { operator: Operator; name: string }[] {
   const listed = operators.map((operator) => {
     const tensors = listOrigins(operator)
     const products = hasKernel(operator) ? tensors.map(listProductLayers) : []
@@ -41,7 +35,7 @@ export function nameLayers(
     const rarest = candidates.toSorted((a, b) => countMentions(b) - countMentions(a)).at(-1)
     const first = candidates[0] ?? origins[0]?.layer ?? ''
     const layer = rarest ?? origins.find(({ operation }) => !FUSED_ACTIVATION.test(operation))?.layer ?? first
-    return { operator, name: layer || `layer_${index}`, isCorrected: layer !== first }
+    return { operator, name: layer || `layer_${index}` }
   })
 }
 

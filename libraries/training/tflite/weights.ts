@@ -6,7 +6,7 @@
 import { FreshNames } from '../graph/fresh-names.ts'
 import { constantTensor, listPorts, listTensors, type Operator, readValues } from './file/model.ts'
 import type { Tensor, TfliteModel } from './file/model.ts'
-import { type LayerName, nameLayers } from './layer-names.ts'
+import { nameLayers } from './layer-names.ts'
 
 export interface SeparatedModel {
   readonly model: TfliteModel
@@ -15,8 +15,6 @@ export interface SeparatedModel {
   readonly addedBiases: number
   /** The number of weights that are copies of a shared constant. */
   readonly copies: number
-  /** The weights that release 0.3.0 named after another layer. */
-  readonly renamed: readonly string[]
 }
 
 /** Input 1 is the kernel. `outputAxis` is its axis of output channels; `version` is the first that takes a bias. */
@@ -46,16 +44,15 @@ export function separateWeights(model: TfliteModel): SeparatedModel {
   const ports = [...listPorts(model, 'inputs'), ...listPorts(model, 'outputs')]
   const separator = new Separator([...ports, ...listTensors(model)].map(({ name }) => name))
   const layers = nameLayers(model.operators, ({ name }) => name in LAYERS)
-  const operators = layers.map(({ operator, ...layer }) => separator.rewrite(operator, layer))
-  const { weights, addedBiases, copies, renamed } = separator
-  return { model: { ...model, operators }, weights, addedBiases, copies, renamed }
+  const operators = layers.map(({ operator, name }) => separator.rewrite(operator, name))
+  const { weights, addedBiases, copies } = separator
+  return { model: { ...model, operators }, weights, addedBiases, copies }
 }
 
 class Separator {
   readonly weights = new Set<Tensor>()
   addedBiases = 0
   copies = 0
-  readonly renamed: string[] = []
   readonly #names: FreshNames
   readonly #keepable: Set<string>
   readonly #tied = new Map<Tensor, Tensor>()
@@ -75,7 +72,7 @@ class Separator {
     this.#keepable = new Set([...imported].filter(([, uses]) => uses.length === 1).map(([name]) => name))
   }
 
-  rewrite(operator: Operator, layer: LayerName): Operator {
+  rewrite(operator: Operator, layer: string): Operator {
     const inputs = operator.inputs.map((tensor, position) => {
       if (!tensor?.data || tensor.type !== 'float32' || tensor.shape.length === 0) return tensor
       const role = this.#findRole(operator, position, tensor)
@@ -99,13 +96,13 @@ class Separator {
   }
 
   /** Equal fills are a coincidence of initialization. Other equal values mean that a layer is used again. */
-  #toWeight(source: Tensor, layer: LayerName, role: string): Tensor {
+  #toWeight(source: Tensor, layer: string, role: string): Tensor {
     const weight = this.#tied.get(source) ?? this.#copy(source, layer, role)
     if (this.#classify(source) !== 'fill') this.#tied.set(source, weight)
     return weight
   }
 
-  #withBias(operator: Operator, layer: LayerName): Operator {
+  #withBias(operator: Operator, layer: string): Operator {
     const form = LAYERS[operator.name]
     const kernel = operator.inputs[1]
     if (!form || !kernel || !this.weights.has(kernel) || operator.inputs.length < form.bias) return operator
@@ -125,12 +122,11 @@ class Separator {
     return constantTensor('', [size], new Float32Array(size))
   }
 
-  #copy(source: Tensor, layer: LayerName, role: string): Tensor {
+  #copy(source: Tensor, layer: string, role: string): Tensor {
     if (this.#copied.has(source)) this.copies += 1
     this.#copied.add(source)
     const isKept = this.#keepable.delete(source.name)
-    const weight = { ...source, name: isKept ? source.name : this.#names.from(`${layer.name}.${role}`) }
-    if (!isKept && layer.isCorrected) this.renamed.push(weight.name)
+    const weight = { ...source, name: isKept ? source.name : this.#names.from(`${layer}.${role}`) }
     this.weights.add(weight)
     this.#learned.add(weight)
     return weight
