@@ -86,15 +86,13 @@ describe('readPublicKeys', () => {
     expect(readPublicKeys(`${publicPem('ed25519')}\n${publicPem('ed25519')}`)).toHaveLength(2)
   })
 
-  it('skips a truncated key beside a good one, with a warning', async () => {
-    const warning = new Promise((resolve) => process.once('warning', resolve))
-    expect(readPublicKeys(publicPem('ed25519') + publicPem('ed25519').slice(0, 50))).toHaveLength(1)
-    expect(String(await warning)).toContain('a truncated key is skipped')
-  })
-
   it.each([
     { name: 'nothing', pem: '' },
     { name: 'a key that is not a signing key', pem: publicPem('x25519') },
+    {
+      name: 'a truncated key beside a good one',
+      pem: publicPem('ed25519') + publicPem('ed25519').slice(0, 50),
+    },
     { name: 'a truncated key', pem: publicPem('ed25519').slice(0, 50) },
     {
       name: 'a PEM block that holds no key',

@@ -215,18 +215,12 @@ export function readProxy(hub: { host: string; port: number }, environment: Envi
   )
 }
 
-const TRUNCATED_KEY = /-----BEGIN PUBLIC KEY-----(?![^-]+-----END PUBLIC KEY-----)/g
-
 export function readPublicKeys(
   pem: string,
   origin = 'environment: TRIBUTARY_SIGNING_PUBLIC_KEY',
 ): KeyObject[] {
-  // Releases up to 0.3.0 started with such a file.
-  const complete = pem.replaceAll(TRUNCATED_KEY, '')
   try {
-    const keys = parsePublicKeys(complete)
-    if (complete !== pem) process.emitWarning(`${origin}: a truncated key is skipped; copy it again`)
-    return keys
+    return parsePublicKeys(pem)
   } catch (error) {
     throw new SettingsError(`${origin}: ${getErrorMessage(error)}`)
   }
