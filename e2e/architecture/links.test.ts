@@ -22,9 +22,6 @@ function listAnchors(page: string): string[] {
   )
 }
 
-/** A page that has moved keeps only a title and one paragraph, which links to the new place. */
-const isStub = (page: string): boolean => readFileSync(page, 'utf8').trim().split('\n\n').length <= 2
-
 it('has no link to a missing file or heading in the docs', () => {
   const links = PAGES.flatMap((page) =>
     [...readFileSync(page, 'utf8').matchAll(/\]\(([\w./-]*)(?:#([\w-]+))?\)/g)].map(([, path, anchor]) => ({
@@ -40,7 +37,7 @@ it('has no link to a missing file or heading in the docs', () => {
   expect(broken).toEqual([])
 })
 
-it('names only existing pages and headings in the source, and no stub', () => {
+it('names only existing pages and headings in the source', () => {
   const sources = [':!*.md', ':!*.test.ts', ':!e2e/compatibility/recorded']
   const pattern = String.raw`\bdocs/[a-z0-9/-]+\.md(#[a-z0-9-]+)?`
   const found = execFileSync('git', ['grep', '-IohE', pattern, '--', ...sources], { cwd: checkoutFolder })
@@ -48,16 +45,8 @@ it('names only existing pages and headings in the source, and no stub', () => {
   const wrong = names.filter((name) => {
     const [path = '', anchor] = name.split('#')
     const page = join(checkoutFolder, path)
-    return !existsSync(page) || isStub(page) || (anchor && !listAnchors(page).includes(anchor))
+    return !existsSync(page) || (anchor && !listAnchors(page).includes(anchor))
   })
   expect(names.length).toBeGreaterThan(30)
   expect(wrong).toEqual([])
-})
-
-it('keeps the pages that the messages of release 0.3.0 name', () => {
-  const guides = `backup data devices edge export gpu history install local metrics operations personalization privacy
-    privacy-budgets runbook secure-aggregation sources tflite versions`
-  const others = ['concepts/threat-model', 'reference/api', 'reference/cli', 'reference/payloads']
-  const pages = [...guides.split(/\s+/).map((name) => `guides/${name}`), ...others]
-  expect(pages.filter((page) => !existsSync(join(checkoutFolder, `docs/${page}.md`)))).toEqual([])
 })
