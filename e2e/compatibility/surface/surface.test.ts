@@ -58,7 +58,9 @@ describe.each(RELEASES)('the public API of release %s', (release) => {
   })
 
   it('keeps every metric name', () => {
-    expect(missing(released.names.metrics, present.names.metrics)).toEqual([])
+    // The changelog has the upgrade step for each of these.
+    const removed = ['tributary_hub_rounds']
+    expect(missing(released.names.metrics, [...present.names.metrics, ...removed])).toEqual([])
   })
 
   it('keeps every command-line flag', () => {

@@ -14,23 +14,11 @@ export interface HubMetrics {
   readonly connections: Gauge
   readonly connectionsRefused: Counter<'reason'>
   readonly openRounds: Gauge<'phase'>
-  readonly roundsByPhase: Gauge<'phase'>
 }
 
 /** @param countPhases called on each scrape */
 export function hubMetrics(registry: Registry, countPhases: () => ReadonlyMap<string, number>): HubMetrics {
   const registers = [registry]
-  const byPhase = (name: string, help: string): Gauge<'phase'> =>
-    new Gauge({
-      name,
-      help,
-      labelNames: ['phase'],
-      registers,
-      collect() {
-        this.reset()
-        for (const [phase, count] of countPhases()) this.set({ phase }, count)
-      },
-    })
   registerEventLoopMetric(registers)
   const metrics = {
     uploadsEnded: new Counter({
@@ -85,11 +73,16 @@ export function hubMetrics(registry: Registry, countPhases: () => ReadonlyMap<st
       help: 'Open connections from nodes and the operator',
       registers,
     }),
-    openRounds: byPhase('tributary_hub_open_rounds', 'Current rounds by phase'),
-    roundsByPhase: byPhase(
-      'tributary_hub_rounds',
-      'Same as tributary_hub_open_rounds. Deprecated: in OpenMetrics its name collides with tributary_hub_rounds_total',
-    ),
+    openRounds: new Gauge({
+      name: 'tributary_hub_open_rounds',
+      help: 'Current rounds by phase',
+      labelNames: ['phase'],
+      registers,
+      collect() {
+        this.reset()
+        for (const [phase, count] of countPhases()) this.set({ phase }, count)
+      },
+    }),
   }
   // Prometheus would miss the first increase of a series that appears only then.
   for (const outcome of ['done', 'short']) metrics.roundsEnded.inc({ outcome }, 0)
