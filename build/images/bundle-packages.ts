@@ -62,3 +62,29 @@ export const dropKubernetesClients: Plugin = {
     builder.onLoad({ filter: /^/, namespace: 'dropped' }, () => ({ contents: NO_CLIENTS }))
   },
 }
+
+const ASCII_FIRST = `export default (text) => /[^ -~]/.test(text) ? require('string-width').default(text) : text.length`
+
+/**
+ * string-width spends about 70 ms on Unicode tables when it loads, and most tables of the CLI are plain ASCII. It is
+ * therefore initialized for the first other cell.
+ */
+export const deferStringWidth: Plugin = {
+  name: 'defer-string-width',
+  setup: (builder) => {
+    builder.onResolve({ filter: /^string-width$/ }, ({ path, importer, resolveDir }) =>
+      importer.endsWith('/util/text/columns.ts')
+        ? { path, namespace: 'deferred', pluginData: resolveDir }
+        : undefined,
+    )
+    builder.onLoad({ filter: /^/, namespace: 'deferred' }, ({ pluginData }) => ({
+      contents: ASCII_FIRST,
+      resolveDir: pluginData as string,
+    }))
+    // V8 builds the character sets of a regular expression literal when it parses the file, even if it never runs.
+    builder.onLoad({ filter: /\/string-width\/index\.js$/ }, async ({ path }) => {
+      const options = { supported: { 'regexp-set-notation': false } }
+      return { contents: (await builder.esbuild.transform(await readFile(path, 'utf8'), options)).code }
+    })
+  },
+}

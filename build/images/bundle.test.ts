@@ -29,6 +29,22 @@ it('defers loading ONNX Runtime until a bundled module needs it', async () => {
   expect([run(output), run(output, 'train')]).toEqual(['', 'loaded Tensor'])
 })
 
+it('initializes string-width only for a table that is not plain ASCII', async () => {
+  const entry = path.join(dir, 'main.ts')
+  const columns = path.join(checkoutFolder, 'libraries/util/text/columns.ts')
+  await writeFile(
+    entry,
+    `import { padColumns } from '${columns}'\nprocess.stdout.write(padColumns([[process.argv[2], '|'], ['12345']], 1)[0])\n`,
+  )
+  await bundle(entry, path.join(dir, 'table.mjs'))
+  const observer = path.join(dir, 'observer.mjs')
+  await writeFile(
+    observer,
+    `Intl.Segmenter = class extends Intl.Segmenter { loaded = process.stdout.write('loaded ') }\nawait import('./table.mjs')\n`,
+  )
+  expect([run(observer, 'pump'), run(observer, '温度')]).toEqual(['pump  |', 'loaded 温度  |'])
+})
+
 it('keeps gRPC and the codecs out of a program that uses only an enum of the protocol', async () => {
   const entry = path.join(dir, 'main.ts')
   const protocol = path.join(checkoutFolder, 'libraries/federation/wire/generated/tributary.ts')
