@@ -88,3 +88,16 @@ export const deferStringWidth: Plugin = {
     })
   },
 }
+
+/**
+ * tsyringe, which the X.509 library uses, fails to load before reflect-metadata. Its users import the two in the right
+ * order, but esbuild moves a library with several users into a shared chunk, which runs before any code of theirs.
+ */
+export const loadReflectFirst: Plugin = {
+  name: 'load-reflect-first',
+  setup: (builder) => {
+    builder.onLoad({ filter: /\/tsyringe\/dist\/cjs\/index\.js$/ }, async ({ path }) => ({
+      contents: `'use strict';require('reflect-metadata');${await readFile(path, 'utf8')}`,
+    }))
+  },
+}

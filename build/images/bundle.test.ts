@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process'
+import { X509Certificate } from 'node:crypto'
 import { mkdir, mkdtemp, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -43,6 +44,29 @@ it('initializes string-width only for a table that is not plain ASCII', async ()
     `Intl.Segmenter = class extends Intl.Segmenter { loaded = process.stdout.write('loaded ') }\nawait import('./table.mjs')\n`,
   )
   expect([run(observer, 'pump'), run(observer, '温度')]).toEqual(['pump  |', 'loaded 温度  |'])
+})
+
+it('creates certificates in a bundle where OPC UA and our own code share the X.509 library', async () => {
+  const entry = path.join(dir, 'main.ts')
+  const locate = (file: string): string => JSON.stringify(path.join(checkoutFolder, file))
+  await writeFile(
+    entry,
+    `if (process.argv[2] === 'own') {
+      const { createSelfSigned } = await import(${locate('libraries/federation/wire/self-signed.ts')})
+      process.stdout.write((await createSelfSigned('hub', 0)).certificate)
+    } else await import('./opcua.ts')`,
+  )
+  await writeFile(
+    path.join(dir, 'opcua.ts'),
+    `import { createSelfSignedCertificate, generateKeyPair, CertificatePurpose } from ${locate('node_modules/node-opcua-crypto')}
+    const { privateKey } = await generateKeyPair()
+    const options = { privateKey, subject: 'CN=collector', purpose: CertificatePurpose.ForApplication }
+    process.stdout.write((await createSelfSignedCertificate(options)).cert)`,
+  )
+  const output = path.join(dir, 'main.mjs')
+  await bundle(entry, output)
+  const subjects = ['own', 'opcua'].map((user) => new X509Certificate(run(output, user)).subject)
+  expect(subjects).toEqual(['CN=hub', 'CN=collector'])
 })
 
 it('keeps gRPC and the codecs out of a program that uses only an enum of the protocol', async () => {

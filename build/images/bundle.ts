@@ -6,7 +6,13 @@ import { build, type BuildOptions, type Plugin } from 'esbuild'
 import { SHIPPED_FILES } from '../../examples/shipped-files.ts'
 import { checkoutFolder } from '../common/paths.ts'
 import { buildAssets } from '../dashboard/assets.ts'
-import { deferStringWidth, dropKubernetesClients, dropUnusedGrpc, requireOnUse } from './bundle-packages.ts'
+import {
+  deferStringWidth,
+  dropKubernetesClients,
+  dropUnusedGrpc,
+  loadReflectFirst,
+  requireOnUse,
+} from './bundle-packages.ts'
 import { bundlePartsSeparately } from './bundle-parts.ts'
 import { DECODERS } from './decoders.ts'
 
@@ -40,7 +46,14 @@ export async function bundleTogether(entries: Readonly<Record<string, string>>, 
       format: 'esm',
       target: 'node26',
       banner: { js: requireBanner },
-      plugins: [parts, requireOnUse, dropUnusedGrpc, dropKubernetesClients, deferStringWidth],
+      plugins: [
+        parts,
+        requireOnUse,
+        dropUnusedGrpc,
+        dropKubernetesClients,
+        deferStringWidth,
+        loadReflectFirst,
+      ],
       // A dependency of node-opcua optionally uses proper-lockfile. Tributary does not need it.
       external: [...DECODERS, 'proper-lockfile'],
       legalComments: 'none',
