@@ -15,7 +15,7 @@ export interface Tool {
   /** Directory under build/tools/modules whose go.mod pins the tool. */
   readonly module: string
   readonly package: string
-  /** Linker variables that embed the version: `%v` is the version in go.mod, e.g. v1.34.4. */
+  /** Linker variables that embed the version: `%v` is the version in go.mod, e.g. v1.34.5. */
   readonly versionOf?: { readonly module: string; readonly variables: readonly string[] }
 }
 
