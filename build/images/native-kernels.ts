@@ -10,7 +10,7 @@ import { toNodeArchitecture, type Architecture } from './platform.ts'
 
 /** The sysroot's glibc is the oldest that Node.js supports, so the add-on loads wherever Node.js runs. */
 const CONDA_ARM64_COMPILER = [
-  'gcc_impl_linux-aarch64==14.3.0',
+  'gcc_impl_linux-aarch64==15.2.0',
   'binutils_impl_linux-aarch64==2.45.1',
   'sysroot_linux-aarch64==2.28',
 ]
