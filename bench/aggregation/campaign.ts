@@ -98,9 +98,10 @@ export class BenchHub {
   #client(port: number): HubHttp {
     const readToken = async (): Promise<string> => Promise.resolve(podToken(this.#sender))
     const { authority } = this.#keys
-    const client = this.#clients.get(port) ?? new HubHttp({ host: '127.0.0.1', port, authority, readToken })
-    this.#clients.set(port, client)
-    return client
+    return this.#clients.getOrInsertComputed(
+      port,
+      () => new HubHttp({ host: '127.0.0.1', port, authority, readToken }),
+    )
   }
 
   async waitUntilMerged(): Promise<void> {

@@ -56,8 +56,7 @@ export async function renderChart(
 const parsed = new Map<string, Rendered>()
 
 function parseDocument(text: string): Rendered {
-  const object = parsed.get(text) ?? (parse(text) as Rendered)
-  parsed.set(text, object)
+  const object = parsed.getOrInsertComputed(text, () => parse(text) as Rendered)
   return structuredClone(object)
 }
 

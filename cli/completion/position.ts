@@ -36,8 +36,7 @@ function advance(position: Position, word: string): void {
     ? { option: position.option, value: word }
     : parseOption(command, word)
   position.option = option?.required && value === undefined ? option : undefined
-  if (option && value !== undefined)
-    values.set(option.attributeName(), [...(values.get(option.attributeName()) ?? []), value])
+  if (option && value !== undefined) values.getOrInsert(option.attributeName(), []).push(value)
   if (option || word.startsWith('-')) return
   const child = operands.length === 0 && command.commands.find((each) => each.name() === word)
   if (child) position.command = child

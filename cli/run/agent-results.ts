@@ -50,7 +50,7 @@ export async function printAgentResults(
     if (problem !== undefined)
       output.screen?.warnings.add(`warning: an agent was not scored on the test set: ${problem}`)
     const result = `version ${version}, ${text}`
-    devicesByResult.set(result, [...(devicesByResult.get(result) ?? []), device])
+    devicesByResult.getOrInsert(result, []).push(device)
     if (evaluation) evaluations.set(device, evaluation)
     allServeLatest &&= isLatest
   }

@@ -43,8 +43,7 @@ function formatModelSteps({ path, models, downloads }: CampaignFolder): string[]
     }
     const configMap =
       metadata.namespace === 'default' ? name : `${name} --namespace=${metadata.namespace ?? ''}`
-    const files = filesByConfigMap.get(configMap) ?? new Set()
-    filesByConfigMap.set(configMap, files.add(`--from-file=${key}=${path}/${key}`))
+    filesByConfigMap.getOrInsertComputed(configMap, () => new Set()).add(`--from-file=${key}=${path}/${key}`)
   }
   const creations = [...filesByConfigMap].map(
     ([name, files]) => `kubectl create configmap ${name} ${formatCommand([...files])}`,

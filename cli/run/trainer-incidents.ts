@@ -14,8 +14,7 @@ export class TrainerIncidents {
   add({ metadata: { uid = '' }, status }: Campaign): void {
     for (const { node, reason } of status?.participants ?? []) {
       const key = `${uid}/${node}`
-      if (INCIDENT.test(reason))
-        this.#reasons.set(key, (this.#reasons.get(key) ?? new Set<string>()).add(reason))
+      if (INCIDENT.test(reason)) this.#reasons.getOrInsertComputed(key, () => new Set<string>()).add(reason)
     }
   }
 

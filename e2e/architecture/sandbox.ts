@@ -100,6 +100,6 @@ function toRuleName(code: string | undefined): string {
 
 function groupByFile(found: readonly { file: string; rule: string }[]): Violations {
   const violations = new Map<string, string[]>()
-  for (const { file, rule } of found) violations.set(file, [...(violations.get(file) ?? []), rule])
+  for (const { file, rule } of found) violations.getOrInsert(file, []).push(rule)
   return violations
 }

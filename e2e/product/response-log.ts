@@ -24,8 +24,7 @@ export class ResponseLog {
     if (version < highest) this.#count('older', `${source}: v${version} after v${highest}`)
 
     const versionKey = `${model} v${version}`
-    const first = this.#predictions.get(versionKey) ?? prediction
-    this.#predictions.set(versionKey, first)
+    const first = this.#predictions.getOrInsert(versionKey, prediction)
     if (prediction !== first) this.#count('different', `${source}: v${version} predicts differently`)
   }
 

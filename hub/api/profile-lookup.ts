@@ -34,8 +34,7 @@ export function createDeletionCheck({
       if (nowMs - atMs < LIST_MS) break
       lists.delete(name)
     }
-    const list = lists.get(namespace) ?? { atMs: nowMs, uids: listProfiles(namespace) }
-    lists.set(namespace, list)
+    const list = lists.getOrInsertComputed(namespace, () => ({ atMs: nowMs, uids: listProfiles(namespace) }))
     return !(await list.uids).includes(uid)
   }
 }

@@ -53,8 +53,7 @@ export class Collectors {
   /** Records a report. Returns true if the operator should be notified. */
   report(profile: ProfileKey, node: string, connection: object, report: ValidCollectorReport): boolean {
     const key = toKey(profile)
-    const nodes = this.#profiles.get(key) ?? new Map<string, ReportSummary>()
-    this.#profiles.set(key, nodes)
+    const nodes = this.#profiles.getOrInsertComputed(key, () => new Map<string, ReportSummary>())
     const before = nodes.get(node)
     const summary = {
       connection,

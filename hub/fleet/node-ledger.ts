@@ -105,9 +105,7 @@ export class NodeLedger {
   }
 
   #getEntry(node: string): Entry {
-    const entry = this.#nodes.get(node) ?? { power: undefined, reportedMs: 0, usage: [] }
-    this.#nodes.set(node, entry)
-    return entry
+    return this.#nodes.getOrInsertComputed(node, () => ({ power: undefined, reportedMs: 0, usage: [] }))
   }
 
   #scheduleSave(): void {

@@ -52,7 +52,7 @@ export class Inventory {
       if (!seen.has(version.key)) version.currentOn.add(node)
       seen.add(version.key)
       this.#byDigest.set(version.envelopeDigest, version)
-      this.#byModel.set(version.key, (this.#byModel.get(version.key) ?? new Set()).add(version))
+      this.#byModel.getOrInsertComputed(version.key, () => new Set()).add(version)
     }
     this.#byNode.set(node, versions)
     return envelopes.length - versions.length

@@ -42,9 +42,10 @@ export class ProtectedFleet {
     const { protection = {} } = TransferConfiguration.parse(JSON.parse(this.#settings.training.transfer))
     const hello = { protection: serializeProtection(protection), hasTrainer: true }
     const { participation } = this.#scenario.clients
-    const pod = this.#pods.get(node) ?? new TestParticipant(participation, podToken(node), CAMPAIGN, hello)
-    this.#pods.set(node, pod)
-    return pod
+    return this.#pods.getOrInsertComputed(
+      node,
+      () => new TestParticipant(participation, podToken(node), CAMPAIGN, hello),
+    )
   }
 
   async prepare(node: string, bytes: Uint8Array, changes: Partial<TestUpdate> = {}): Promise<TestUpdate> {

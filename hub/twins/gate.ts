@@ -129,9 +129,9 @@ class AnswerCache<Answer> {
       const ageMs = this.#clock.now() - cached.atMs
       if (ageMs >= 0 && ageMs < (cached.answer ? ALLOWED_TTL_MS : REFUSED_TTL_MS)) return cached.answer
     }
-    const pending = this.#pending.get(key) ?? this.#refresh(key, ask).finally(() => this.#pending.delete(key))
-    this.#pending.set(key, pending)
-    return pending
+    return this.#pending.getOrInsertComputed(key, () =>
+      this.#refresh(key, ask).finally(() => this.#pending.delete(key)),
+    )
   }
 
   async #refresh(key: string, ask: () => Promise<Answer>): Promise<Answer> {

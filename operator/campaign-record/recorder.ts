@@ -130,9 +130,7 @@ export class Recorder {
   }
 
   #remember(uid: string): Memory {
-    const memory = this.#memory.get(uid) ?? {}
-    this.#memory.set(uid, memory)
-    return memory
+    return this.#memory.getOrInsert(uid, {})
   }
 
   #shouldRetry(memory: Memory, error: unknown): boolean {

@@ -29,8 +29,7 @@ export class Rejections {
       this.#campaigns.get(campaign)?.delete(name)
     } catch (error) {
       if (!isRejection(error)) throw error
-      const byName = this.#campaigns.get(campaign) ?? new Map<string, Rejection>()
-      this.#campaigns.set(campaign, byName)
+      const byName = this.#campaigns.getOrInsertComputed(campaign, () => new Map<string, Rejection>())
       if (!isFresh(byName.get(name), now)) byName.set(name, { message: error.message, atMs: now })
       throw error
     }

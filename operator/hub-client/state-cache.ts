@@ -74,8 +74,10 @@ export class StateCache {
 
   async #latest(request: Omit<StateRequest, 'version'>): Promise<CachedState> {
     const key = toKey(request)
-    const entry = this.#entries.get(key) ?? new Entry((version) => this.#read({ ...request, version }))
-    this.#entries.set(key, entry)
+    const entry = this.#entries.getOrInsertComputed(
+      key,
+      () => new Entry((version) => this.#read({ ...request, version })),
+    )
     const latest = await entry.latest()
     // The hub does not know the object, or is an older release without incremental state.
     if (latest.version === '' && latest.plan === '') this.#entries.delete(key)

@@ -42,8 +42,7 @@ export class FileTally {
   }
 
   readonly onSkip: OnSkip = (name, reason, detail) => {
-    const names = this.#skipped.get(reason) ?? []
-    this.#skipped.set(reason, names)
+    const names = this.#skipped.getOrInsert(reason, [])
     if (names.length < NAMES_PER_REASON) names.push(`${reason}: ${name}${detail ? ` (${detail})` : ''}`)
   }
 

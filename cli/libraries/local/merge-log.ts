@@ -43,9 +43,7 @@ export class MergeLog {
     logged.learningRates.set(number, attempt.learningRate)
     if (logged.starts && !this.#keepStart(logged.starts, number, attempt)) logged.starts = undefined
     for (const { participant, trainedFrom = number } of commit?.updates ?? []) {
-      const rounds = logged.rounds.get(participant) ?? []
-      rounds.push(trainedFrom)
-      logged.rounds.set(participant, rounds)
+      logged.rounds.getOrInsert(participant, []).push(trainedFrom)
     }
   }
 

@@ -134,9 +134,10 @@ export class World {
   }
 
   #getCache<T extends KubeObject>(type: ResourceType<T>): Cache<T> {
-    const cache = this.#caches.get(type) ?? new Cache<KubeObject>((error) => this.errors.push(String(error)))
-    this.#caches.set(type, cache)
-    return cache as unknown as Cache<T>
+    return this.#caches.getOrInsertComputed(
+      type,
+      () => new Cache<KubeObject>((error) => this.errors.push(String(error))),
+    ) as unknown as Cache<T>
   }
 }
 

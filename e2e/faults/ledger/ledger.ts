@@ -70,7 +70,7 @@ export class Ledger {
     switch (outcome.kind) {
       case 'accepted':
         this.#firstBy ??= by
-        account.acknowledged.set(digest, (account.acknowledged.get(digest) ?? new Set()).add(by))
+        account.acknowledged.getOrInsertComputed(digest, () => new Set()).add(by)
         break
       case 'late':
         if (by === HUB) account.refused.add(digest)

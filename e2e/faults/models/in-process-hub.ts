@@ -120,8 +120,7 @@ class BackgroundCampaign {
     if (!round) throw new Error('unreachable: the plan has a round')
     await this.#fixture.applyCampaign({ round: { ...round, round: number, rounds: 1_000_000 } })
     for (const node of NODES) {
-      const pod = this.#pods.get(node) ?? this.#fixture.participant(node)
-      this.#pods.set(node, pod)
+      const pod = this.#pods.getOrInsertComputed(node, () => this.#fixture.participant(node))
       const { parameters } = await pod.waitFor('train', number)
       const bytes = Buffer.alloc(parameters?.size ?? 0)
       const update = await this.#fixture.buildUpdate(pod, node, bytes)

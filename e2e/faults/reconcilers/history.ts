@@ -58,8 +58,6 @@ export class History {
   }
 
   #getViews(resource: string): View[] {
-    const known = this.#views.get(resource) ?? []
-    this.#views.set(resource, known)
-    return known
+    return this.#views.getOrInsert(resource, [])
   }
 }

@@ -90,7 +90,7 @@ export function intersectTraces(a: Trace, b: Trace): Trace {
 export function samplePlans(plans: readonly Plan[], count: number, seed: number): Plan[] {
   const shuffled = shuffle(plans, seed)
   const byFamily = new Map<Family, Plan[]>()
-  for (const plan of shuffled) byFamily.set(getFamily(plan), [...(byFamily.get(getFamily(plan)) ?? []), plan])
+  for (const plan of shuffled) byFamily.getOrInsert(getFamily(plan), []).push(plan)
   const queues = [...byFamily.values()]
   const chosen: Plan[] = []
   for (let index = 0; chosen.length < Math.min(count, plans.length); index++) {

@@ -119,8 +119,7 @@ export class World {
       if (type === 'modified') return
       const counted = type === 'added' ? this.made : this.gone
       const key = getObjectKey(object)
-      const uids = counted.get(key) ?? new Set()
-      counted.set(key, uids.add(object.metadata.uid ?? ''))
+      counted.getOrInsertComputed(key, () => new Set()).add(object.metadata.uid ?? '')
     })
   }
 }

@@ -14,8 +14,7 @@ export const SETTINGS: CampaignSettings = {
 const flatModels = new Map<number, Promise<Float32Array>>()
 
 export async function flatModel(rounds = 1): Promise<Float32Array> {
-  const known = flatModels.get(rounds) ?? runFlatCampaign(rounds)
-  flatModels.set(rounds, known)
+  const known = flatModels.getOrInsertComputed(rounds, () => runFlatCampaign(rounds))
   return await known
 }
 

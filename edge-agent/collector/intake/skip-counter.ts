@@ -65,9 +65,8 @@ export class SkipCounter {
     const total = COUNTER_BY_REASON.has(reason) ? COUNTER_BY_REASON.get(reason) : 'refused'
     if (total) this.totals[total] += count
     if (!HARMLESS.has(reason)) {
-      const entry = this.#current.reasons.get(reason) ?? { count: 0, detail }
+      const entry = this.#current.reasons.getOrInsertComputed(reason, () => ({ count: 0, detail }))
       entry.count += count
-      this.#current.reasons.set(reason, entry)
       this.#current.skipped += count
     }
     return total !== undefined

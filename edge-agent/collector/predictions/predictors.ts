@@ -30,9 +30,7 @@ export class Predictors {
     const sensor = sensors.find(({ name }) => name === use.sensor)
     if (!sensor) return undefined
     const key = JSON.stringify([use.sensor, use.model, use.input, use.output])
-    const predictor = this.#all.get(key) ?? new Predictor({ use, sensor, agent, clock, learned })
-    this.#all.set(key, predictor)
-    return predictor
+    return this.#all.getOrInsertComputed(key, () => new Predictor({ use, sensor, agent, clock, learned }))
   }
 
   /** Call once all consumers have subscribed. Reads the sensor databases, which may block for a second. */

@@ -59,7 +59,7 @@ export class BearerTokens {
       text = Buffer.from(await readFileBounded(join(this.#dir, scope), MAX_FILE_BYTES)).toString()
     } catch (error) {
       // This may be temporary: a file is briefly unreadable while the kubelet swaps it.
-      this.#digests.set(scope, this.#digests.get(scope) ?? [])
+      this.#digests.getOrInsert(scope, [])
       if (this.#hasChanged(scope, 'unreadable'))
         this.#log.error(
           { scope, error: String(error) },

@@ -208,8 +208,7 @@ export class Catalog {
 
   #entry({ namespace, name }: ModelName): Entry {
     const key = modelKey({ namespace, name })
-    const entry = this.#entries.get(key) ?? { model: { namespace, name } }
-    this.#entries.set(key, entry)
+    const entry = this.#entries.getOrInsertComputed(key, () => ({ model: { namespace, name } }))
     this.#matches.clear()
     return entry
   }

@@ -136,9 +136,7 @@ export class InferenceStats {
   }
 
   #getOrCreate(model: ModelName): ModelCounts {
-    const counts = this.#models.get(modelKey(model)) ?? { versions: [] }
-    this.#models.set(modelKey(model), counts)
-    return counts
+    return this.#models.getOrInsertComputed(modelKey(model), () => ({ versions: [] }))
   }
 }
 

@@ -31,7 +31,7 @@ export function matchTensors<Tensor extends TensorInfo>(
   const unknown: Tensor[] = []
   for (const tensor of tensors) {
     const name = targets.get(tensor.name) ?? tensor.name
-    if (shapes.has(name)) found.set(name, [...(found.get(name) ?? []), tensor])
+    if (shapes.has(name)) found.getOrInsert(name, []).push(tensor)
     else unknown.push(tensor)
   }
   const missing = parameters.filter(({ name }) => !found.has(name)).map(({ name }) => name)

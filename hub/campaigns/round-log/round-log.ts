@@ -11,9 +11,7 @@ import { summarizeForLog } from './summary.ts'
 const logs = new WeakMap<Campaign, RoundLog>()
 
 export function getRoundLog(campaign: Campaign, logger: Logger): RoundLog {
-  const log = logs.get(campaign) ?? new RoundLog(campaign, logger)
-  logs.set(campaign, log)
-  return log
+  return logs.getOrInsertComputed(campaign, () => new RoundLog(campaign, logger))
 }
 
 class RoundLog {

@@ -209,8 +209,6 @@ export class ProfileTwins {
   }
 
   #open(node: string): NodeTwins {
-    const twins = this.#nodes.get(node) ?? new NodeTwins(this.#storage, this.counts)
-    this.#nodes.set(node, twins)
-    return twins
+    return this.#nodes.getOrInsertComputed(node, () => new NodeTwins(this.#storage, this.counts))
   }
 }

@@ -78,8 +78,7 @@ export class Twins {
   }
 
   connect(key: ProfileKey, writer: Writer): void {
-    const nodes = this.#writers.get(toKey(key)) ?? new Map<string, Writer[]>()
-    this.#writers.set(toKey(key), nodes)
+    const nodes = this.#writers.getOrInsertComputed(toKey(key), () => new Map<string, Writer[]>())
     nodes.set(writer.node, [...(nodes.get(writer.node) ?? []), writer])
     this.#elect(key, writer.node)
   }

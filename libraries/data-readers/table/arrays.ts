@@ -55,9 +55,7 @@ function groupByStem(columns: readonly string[]): Map<string, number[]> {
   const getGroups = (stem: string | undefined): number[][] => {
     const groups: number[][] = []
     for (let at = stem; at !== undefined; at = dropIndex(at)) {
-      const group = byStem.get(at) ?? []
-      byStem.set(at, group)
-      groups.push(group)
+      groups.push(byStem.getOrInsert(at, []))
     }
     return groups
   }

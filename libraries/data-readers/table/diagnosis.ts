@@ -70,9 +70,7 @@ const counts = new WeakMap<ReadonlyMap<string, number>, number>()
 
 /** Excludes ignored values. Cached, because every row may be invalid. */
 function countClasses(classes: ReadonlyMap<string, number>): number {
-  const count = counts.get(classes) ?? [...classes.values()].filter((index) => index >= 0).length
-  counts.set(classes, count)
-  return count
+  return counts.getOrInsertComputed(classes, () => [...classes.values()].filter((index) => index >= 0).length)
 }
 
 /** In a message that leaves the node, use this only for names from a manifest. */

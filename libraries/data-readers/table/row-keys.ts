@@ -64,11 +64,8 @@ export class GroupNumbers {
   readonly #columns = new Map<string, Map<string, number>>()
 
   getOrAssign(column: string, text: string): number {
-    const known = this.#columns.get(column) ?? new Map<string, number>()
-    this.#columns.set(column, known)
-    const number = known.get(text) ?? known.size
-    known.set(text, number)
-    return number
+    const known = this.#columns.getOrInsertComputed(column, () => new Map<string, number>())
+    return known.getOrInsert(text, known.size)
   }
 
   /** Returns the groupBy cells of each group, indexed by group number. */

@@ -105,9 +105,7 @@ function findRuns(
 }
 
 function addRun(all: Map<string, Run[]>, key: string, run: Run): Run {
-  const runs = all.get(key) ?? []
-  runs.push(run)
-  all.set(key, runs)
+  all.getOrInsert(key, []).push(run)
   return run
 }
 

@@ -22,8 +22,7 @@ export class Tally {
   }
 
   add(key: number, sample: number): void {
-    const own = this.#found.get(key) ?? { samples: 0, people: new Set() }
-    this.#found.set(key, own)
+    const own = this.#found.getOrInsertComputed(key, () => ({ samples: 0, people: new Set() }))
     own.samples += 1
     if (this.#people && own.people.size < this.#people.count) own.people.add(this.#people.ids[sample])
   }

@@ -80,8 +80,7 @@ function assertSameReading(entries: readonly InputEntry[]): void {
   for (const entry of entries) {
     for (const { name, size = 1, categories, padding } of entry.columns ?? []) {
       const reading = JSON.stringify([size, categories, padding])
-      const first = seen.get(name) ?? { entry, reading }
-      seen.set(name, first)
+      const first = seen.getOrInsertComputed(name, () => ({ entry, reading }))
       if (first.reading === reading) continue
       throw new ModelError(
         `${formatEntry(entry)}: column ${quote(name)} has other categories, padding or size than in ${formatEntry(first.entry)}; ` +

@@ -45,9 +45,7 @@ export class FrameworkNames {
   getNames(parameter: NamedParameter): readonly string[] {
     const [use] = parameter.uses ?? []
     const key = `${use ? `${use.node} ${use.input}` : ''} ${parameter.initializer}`
-    const known = this.#cache.get(key) ?? this.#resolveNames(parameter)
-    this.#cache.set(key, known)
-    return known
+    return this.#cache.getOrInsertComputed(key, () => this.#resolveNames(parameter))
   }
 
   #resolveNames({ initializer, uses }: NamedParameter): string[] {

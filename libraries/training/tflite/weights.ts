@@ -133,9 +133,7 @@ class Separator {
   }
 
   #classify(tensor: Tensor): ConstantKind {
-    const kind = this.#kinds.get(tensor) ?? classify(readValues(tensor) as Float32Array)
-    this.#kinds.set(tensor, kind)
-    return kind
+    return this.#kinds.getOrInsertComputed(tensor, () => classify(readValues(tensor) as Float32Array))
   }
 }
 

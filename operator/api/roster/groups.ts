@@ -35,8 +35,13 @@ export function groupNodes(nodes: readonly RosterNode[], zoneLabel: string, nowM
     const cause = limitMessage(offline ? toApiCause('Unreachable', offline) : facts.cause)
     const startedMs = !cause && hasJustStarted(facts.startedMs, nowMs) ? facts.startedMs : undefined
     const key = (cause ?? startedMs ?? exclusion) ? JSON.stringify([zone, cause, startedMs, exclusion]) : zone
-    const group = groups.get(key) ?? { zone, cause, startedMs, ...(exclusion && { exclusion }), nodes: [] }
-    groups.set(key, group)
+    const group = groups.getOrInsertComputed(key, () => ({
+      zone,
+      cause,
+      startedMs,
+      ...(exclusion && { exclusion }),
+      nodes: [],
+    }))
     group.nodes.push(node.name)
   }
   const notes = omitted > 0 ? [`${omitted} nodes have a reason without a message: see their pods`] : []

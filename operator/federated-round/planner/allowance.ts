@@ -20,11 +20,8 @@ interface UsedAllowance {
 
 const estimate = perLink((input) => {
   const sizes = new Map<SkippedRounds, number>()
-  const getBytes = (skipped: SkippedRounds): number => {
-    const bytes = sizes.get(skipped) ?? estimateRound(input, skipped).bytes
-    sizes.set(skipped, bytes)
-    return bytes
-  }
+  const getBytes = (skipped: SkippedRounds): number =>
+    sizes.getOrInsertComputed(skipped, () => estimateRound(input, skipped).bytes)
   return { allowance: input.link.bytesPerDay, getBytes }
 })
 

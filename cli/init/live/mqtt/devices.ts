@@ -120,7 +120,7 @@ function sharesFields(key: Key, { readings, paths }: Traffic, propertyLevel = -1
     for (const [path, value] of each.values) {
       if (!paths.has(path) || toStoredNumber(value) === undefined) continue
       const name = each.levels[propertyLevel] ?? path
-      owners.set(name, (owners.get(name) ?? new Set()).add(key(each)))
+      owners.getOrInsertComputed(name, () => new Set()).add(key(each))
     }
   return 2 * [...owners.values()].filter(({ size }) => size > 1).length >= owners.size
 }

@@ -80,11 +80,8 @@ const flattenEnvelope = ({ envelope = {} }: Entry, batch = 'metrics'): Map<strin
 /** Returns a function that lists a reading's fields, including those that its message shares. It caches the lists. */
 export function createFieldLister(batch: string | undefined): (entry: Entry) => ReadonlyMap<string, unknown> {
   const known = new Map<unknown, Map<string, unknown>>()
-  const remember = (key: unknown, list: () => Map<string, unknown>): Map<string, unknown> => {
-    const fields = known.get(key) ?? list()
-    known.set(key, fields)
-    return fields
-  }
+  const remember = (key: unknown, list: () => Map<string, unknown>): Map<string, unknown> =>
+    known.getOrInsertComputed(key, list)
   return (entry) =>
     remember(entry, () => {
       const shared = remember(entry.envelope, () => flattenEnvelope(entry, batch))

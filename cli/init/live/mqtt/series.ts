@@ -55,8 +55,11 @@ export function findMixes(
   const mixes = new Map<string, Mix>()
   const add = (tracks: readonly Track[], found: Found): void => {
     const id = `${found.kind} ${found.isSure} ${found.key}`
-    const mix = mixes.get(id) ?? { ...found, texts: new Set<string>(), places: new Set<number>() }
-    mixes.set(id, mix)
+    const mix = mixes.getOrInsertComputed(id, () => ({
+      ...found,
+      texts: new Set<string>(),
+      places: new Set<number>(),
+    }))
     for (const text of found.texts) mix.texts.add(text)
     for (const [first] of tracks) mix.places.add(first?.place ?? -1)
   }

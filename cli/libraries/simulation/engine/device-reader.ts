@@ -42,8 +42,10 @@ export class DeviceReader {
     if (!('folders' in table)) return rows ? this.#select(device, table, rows) : table
     const files = this.#files.get(table) ?? (await reopenFolders(table))
     this.#files.set(table, files)
-    const store = this.#stores.get(device) ?? new SimulatedStore({ cache: this.#cache, sharesCache: true })
-    this.#stores.set(device, store)
+    const store = this.#stores.getOrInsertComputed(
+      device,
+      () => new SimulatedStore({ cache: this.#cache, sharesCache: true }),
+    )
     return new FileSet(rows ? selectFiles(files, rows) : files, table.folders[0], { store })
   }
 

@@ -96,7 +96,7 @@ export class Signs {
       const values = sortValues(rows, get)
       if (!isLabel && values.length < rows.length / 2) sparse.push(title)
       if (hasClasses || values.length < MIN_ROWS) continue
-      for (const marker of findMarkers(values)) markers.set(marker, [...(markers.get(marker) ?? []), title])
+      for (const marker of findMarkers(values)) markers.getOrInsert(marker, []).push(title)
       this.#distant.add(node, title, measure(values))
     }
     const lacking = `most rows have no value in ${formatList(sparse, 5)}; if a value also applies to the rows below it, as with merged cells or repeated visits, fill it in, or set carryForwardSeconds if the rows have times; otherwise leave the column out`

@@ -95,8 +95,7 @@ function hasJumps({ groups, detected = [] }: Rows, times: Float64Array): boolean
   let backward = 0
   let path = 0
   for (const [row, time] of times.entries()) {
-    const own = series.get(groups?.[row] ?? 0) ?? { last: time, first: time, end: time }
-    series.set(groups?.[row] ?? 0, own)
+    const own = series.getOrInsertComputed(groups?.[row] ?? 0, () => ({ last: time, first: time, end: time }))
     forward += Number(time > own.last)
     backward += Number(time < own.last)
     path += Math.abs(time - own.last)

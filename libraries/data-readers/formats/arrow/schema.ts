@@ -50,8 +50,10 @@ export class ArrowSchema {
   }
 
   #find(fields: readonly Field[], name: string): DataType | undefined {
-    const types = this.#byName.get(fields) ?? new Map(fields.map((one) => [one.name, getValueType(one.type)]))
-    this.#byName.set(fields, types)
+    const types = this.#byName.getOrInsertComputed(
+      fields,
+      () => new Map(fields.map((one) => [one.name, getValueType(one.type)])),
+    )
     return types.get(name)
   }
 }

@@ -57,8 +57,7 @@ export class JsonFields {
       if (Array.isArray(value)) checkColumnCount(value.length)
       const children = (node.children ??= new Map<string, Node>())
       for (const key in value) {
-        const child = children.get(key) ?? {}
-        children.set(key, child)
+        const child = children.getOrInsert(key, {})
         this.#add(value[key], child, [...path, key])
       }
     } else if (node.name === undefined) {

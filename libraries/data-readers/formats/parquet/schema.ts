@@ -81,9 +81,10 @@ export class ParquetSchema {
   }
 
   #getChildren(node: SchemaTree): ReadonlyMap<string, SchemaTree> {
-    const children = this.#children.get(node) ?? new Map(node.children.map((one) => [one.element.name, one]))
-    this.#children.set(node, children)
-    return children
+    return this.#children.getOrInsertComputed(
+      node,
+      () => new Map(node.children.map((one) => [one.element.name, one])),
+    )
   }
 }
 

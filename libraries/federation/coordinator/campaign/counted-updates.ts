@@ -11,9 +11,9 @@ export class CountedUpdates {
 
   add(trainedFrom: number, update: UpdateRecord): void {
     const number = update.countsIn ?? trainedFrom
-    const round = this.#byRound.get(number) ?? new Map<string, CountedUpdate>()
-    round.set(update.participant, { ...update, trainedFrom })
-    this.#byRound.set(number, round)
+    this.#byRound
+      .getOrInsertComputed(number, () => new Map<string, CountedUpdate>())
+      .set(update.participant, { ...update, trainedFrom })
   }
 
   /** Keyed by node, because a round merges at most one update per node. */

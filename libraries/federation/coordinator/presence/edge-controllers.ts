@@ -195,9 +195,7 @@ export class EdgeControllers {
   }
 
   #getOrCreate(zone: string): ControllerState {
-    const state = this.#states.get(zone) ?? { record: { fenced: [] } }
-    this.#states.set(zone, state)
-    return state
+    return this.#states.getOrInsertComputed(zone, () => ({ record: { fenced: [] } }))
   }
 
   #getHello({ name, pod, epoch }: PlannedZone): ControllerRecord['hello'] {

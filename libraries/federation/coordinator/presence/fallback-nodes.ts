@@ -14,8 +14,7 @@ export class FallbackNodes {
   }
 
   add(zone: string, node: string): void {
-    const nodes = this.#zones.get(zone) ?? new Map<string, NodeJS.Timeout | undefined>()
-    this.#zones.set(zone, nodes)
+    const nodes = this.#zones.getOrInsertComputed(zone, () => new Map<string, NodeJS.Timeout | undefined>())
     clearTimeout(nodes.get(node))
     const retryController = (): void => {
       nodes.set(node, undefined)

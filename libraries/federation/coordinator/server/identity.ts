@@ -77,9 +77,7 @@ export class Authenticator {
     const key = createHash('sha256').update(token).digest('base64')
     const cached = this.#valid.get(key) ?? this.#invalid.get(key)
     if (cached && cached.untilMs > this.#clock.now()) return cached.identity
-    const pending = this.#inFlight.get(key) ?? this.#reviewAndCache(key, token)
-    this.#inFlight.set(key, pending)
-    return pending
+    return this.#inFlight.getOrInsertComputed(key, () => this.#reviewAndCache(key, token))
   }
 
   async #reviewAndCache(key: string, token: string): Promise<ReviewedIdentity | undefined> {

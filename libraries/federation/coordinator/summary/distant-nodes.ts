@@ -32,8 +32,7 @@ export class DistantNodes<Key> {
 
   add(node: string, key: Key, { count, mean, squares }: Moments): void {
     if (count === 0) return
-    const column = this.#columns.get(key) ?? { ends: [], middle: EMPTY }
-    this.#columns.set(key, column)
+    const column = this.#columns.getOrInsertComputed(key, () => ({ ends: [], middle: EMPTY }))
     const { ends } = column
     ends.push({ node, count, mean, squares })
     ends.sort((one, other) => one.mean - other.mean || (one.node < other.node ? -1 : 1))

@@ -205,8 +205,11 @@ export class TestHub {
   }
 
   #upload({ url = '', headers }: IncomingMessage): UploadState {
-    const state = this.uploads.get(url) ?? { received: Buffer.alloc(0), accepted: false, headers: {} }
-    this.uploads.set(url, state)
+    const state = this.uploads.getOrInsertComputed(url, () => ({
+      received: Buffer.alloc(0),
+      accepted: false,
+      headers: {},
+    }))
     for (const name of Object.values(UPLOAD_HEADERS)) state.headers[name] = String(headers[name])
     return state
   }

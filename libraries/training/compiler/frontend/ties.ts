@@ -22,11 +22,8 @@ class CopyCounter {
 
   getIndex(mark: LayerMark | undefined): number {
     if (!mark) return 0
-    const numbers = this.#indices.get(mark.initializer) ?? new Map<string, number>()
-    this.#indices.set(mark.initializer, numbers)
-    const number = numbers.get(mark.name) ?? numbers.size
-    numbers.set(mark.name, number)
-    return number
+    const numbers = this.#indices.getOrInsertComputed(mark.initializer, () => new Map<string, number>())
+    return numbers.getOrInsert(mark.name, numbers.size)
   }
 }
 

@@ -29,8 +29,7 @@ export function rewriteLastSteps(
     const layer = node.op === 'Gather' ? findLastStepLayer(node, producers, known) : undefined
     if (!layer) return node
     const [, named = ''] = layer.outputs
-    const state = states.get(layer) ?? (named === '' ? fresh('last_state') : named)
-    states.set(layer, state)
+    const state = states.getOrInsertComputed(layer, () => (named === '' ? fresh('last_state') : named))
     shapes.set(state, (known.shapes.get(layer.outputs[0] ?? '') ?? []).slice(1))
     // [1, batch, hidden] → [batch, hidden]
     return { ...node, op: 'Flatten', inputs: [state], attributes: { axis: int(2) } }

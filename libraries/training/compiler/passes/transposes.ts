@@ -142,7 +142,7 @@ class TransposeSinker {
 function indexConsumers({ nodes }: Graph): Map<string, Node[]> {
   const uses = new Map<string, Node[]>()
   for (const node of nodes) {
-    for (const name of node.inputs) uses.set(name, [...(uses.get(name) ?? []), node])
+    for (const name of node.inputs) uses.getOrInsert(name, []).push(node)
   }
   return uses
 }
