@@ -16,7 +16,7 @@ export class RateLimiter {
   take(key: string): boolean {
     const nowMs = this.#clock.now()
     const capacity = 2 * this.#perSecond
-    const bucket = this.#buckets.getOrCreate(key, () => ({ tokens: capacity, atMs: nowMs }))
+    const bucket = this.#buckets.getOrInsertComputed(key, () => ({ tokens: capacity, atMs: nowMs }))
     const elapsedSeconds = Math.max(0, nowMs - bucket.atMs) / 1000
     bucket.tokens = Math.min(capacity, bucket.tokens + elapsedSeconds * this.#perSecond)
     bucket.atMs = nowMs

@@ -18,10 +18,15 @@ export class LruMap<Value> extends Map<string, Value> {
     return value
   }
 
-  getOrCreate(key: string, create: () => Value): Value {
-    const value = this.peek(key) ?? create()
+  /** Map's own method does not call `set`, so it would ignore the capacity. */
+  override getOrInsertComputed(key: string, create: (key: string) => Value): Value {
+    const value = this.has(key) ? (this.peek(key) as Value) : create(key)
     this.set(key, value)
     return value
+  }
+
+  override getOrInsert(key: string, value: Value): Value {
+    return this.getOrInsertComputed(key, () => value)
   }
 
   override set(key: string, value: Value): this {

@@ -214,7 +214,7 @@ export class ActuatorLoop implements Consumer {
       lag: new Lag(this.memoryMs),
     })
     // Sensors admit no more devices per hour than this map holds, so an evicted device has long been silent.
-    return this.#devices.getOrCreate(name, begin)
+    return this.#devices.getOrInsertComputed(name, begin)
   }
 
   #ignore(reason: IgnoreReason): void {

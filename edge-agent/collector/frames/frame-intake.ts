@@ -144,7 +144,7 @@ export class FrameIntake implements SensorIntake {
     else if (isFull && !this.#cameras.has(device))
       this.skip('tooManyDevices', `more than ${MAX_CAMERAS} cameras within an hour: use several sensors`)
     else {
-      const camera = this.#cameras.getOrCreate(device, createCamera)
+      const camera = this.#cameras.getOrInsertComputed(device, createCamera)
       camera.seenMs = nowMs
       return camera
     }

@@ -93,7 +93,7 @@ export class SampleBuffer {
   add({ device, timeMs, values }: Row, nowMs = Infinity): readonly SampleRow[] | undefined {
     const { rows: length, places, isStepped, maximumGapSeconds = Infinity } = this.#shape
     if (!this.#admit(device, timeMs)) return undefined
-    const rows = this.#devices.getOrCreate(device, () => [])
+    const rows = this.#devices.getOrInsertComputed(device, () => [])
     // If the clock was set back, drop the rows that now lie in the future. They would hide every new row.
     while ((rows.at(-1)?.timeMs ?? -Infinity) > nowMs + MAX_CLOCK_SKEW_MS) rows.pop()
     const index = rows.findLastIndex((row) => row.timeMs <= timeMs) + 1

@@ -38,7 +38,7 @@ const getSigner = memoizeText(createSigner)
 const getExchange = memoizeText((exchangeSecret) => {
   const agree = createAgreement(exchangeSecret)
   const agreed = new LruMap<Buffer>(MAX_GROUP_MEMBERS)
-  return (peerKey: string) => agreed.getOrCreate(peerKey, () => agree(peerKey))
+  return (peerKey: string) => agreed.getOrInsertComputed(peerKey, () => agree(peerKey))
 })
 
 export function createKeys(

@@ -26,7 +26,7 @@ export class RecentAnswers<Value> {
 
   /** Returns undefined while the first answer is pending. `load` must return its failures as values. */
   async get(key: string, load: () => Promise<Value>): Promise<Value | undefined> {
-    const entry = this.#entries.getOrCreate(key, () => ({}))
+    const entry = this.#entries.getOrInsertComputed(key, () => ({}))
     if (this.#getAge(entry) >= this.#refreshMs)
       entry.loading ??= load().then((value) => {
         entry.answer = { value, at: this.#clock.now() }
