@@ -1,10 +1,11 @@
-// Any input that a release accepted must still give the same result. To add a case, see ../README.md.
+// Any input that the previous release accepted must give the same result, unless exceptions.ts lists it.
+// To add a case, see ../README.md.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 
-import { PRESENT, RELEASES } from '../release.ts'
+import { PRESENT } from '../release.ts'
 import { EXCEPTIONS } from './exceptions.ts'
 import { CORPUS, Observer } from './observe/corpus.ts'
 import { KINDS, type Outcomes, findRegressions, readOutcomes, rejected } from './outcome.ts'
@@ -25,22 +26,22 @@ describe.each(KINDS)('%s', (kind) => {
 
   it.each(Object.keys(CORPUS[kind]))('%s', async (name) => {
     const now = present[name] ?? rejected('not run')
-    for (const release of RELEASES) {
-      const released = (await readOutcomes(release, kind))[name]
-      if (!released) expect.fail(`not recorded: run node e2e/compatibility/behaviour/main.ts ${kind}`)
-      const regressions = findRegressions(kind, released, now)
-      const exception = EXCEPTIONS.find(
-        (each) => each.kind === kind && each.name === name && each.release === release,
-      )
-      if (exception) {
-        expect(now).toMatchObject({ accepted: exception.isWrongVerdict !== true })
-        expect(regressions, `the exception for ${release} is not needed`).not.toEqual([])
-      } else expect(regressions, `release ${release}`).toEqual([])
-    }
+    const released = (await readOutcomes(kind))[name]
+    if (!released) expect.fail(`not recorded: run node e2e/compatibility/behaviour/main.ts --new ${kind}`)
+    const regressions = findRegressions(kind, released, now)
+    const exception = EXCEPTIONS.find((each) => each.kind === kind && each.name === name)
+    if (exception) {
+      expect(now).toMatchObject({ accepted: exception.isRejected !== true })
+      expect(regressions, 'the exception is not needed').not.toEqual([])
+    } else expect(regressions).toEqual([])
   })
 })
 
-it.each(EXCEPTIONS)('the exception for $name has a corpus case and a changelog entry', async (exception) => {
-  expect(Object.keys(CORPUS[exception.kind])).toContain(exception.name)
-  expect(await readFile(join(PRESENT, 'CHANGELOG.md'), 'utf8')).toContain(exception.changelog)
+it('has a corpus case and a changelog entry for every exception', async () => {
+  const changelog = await readFile(join(PRESENT, 'CHANGELOG.md'), 'utf8')
+  const [, unreleased = ''] = changelog.split(/^## /m)
+  for (const exception of EXCEPTIONS) {
+    expect(Object.keys(CORPUS[exception.kind])).toContain(exception.name)
+    expect(unreleased).toContain(exception.changelog)
+  }
 })

@@ -1,10 +1,11 @@
-// Runs the corpus's test cases with old releases, and records the outcomes. `--new` runs only the unrecorded cases.
-//   node e2e/compatibility/behaviour/main.ts [commit...] [kind...]   (default: all releases and all kinds of case)
+// Runs the corpus's test cases with the previous release, and records the outcomes.
+//   node e2e/compatibility/behaviour/main.ts [--new] [kind...]   (default: all kinds of case)
+// `--new` runs only the unrecorded cases.
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { parseArgs } from 'node:util'
 
-import { RELEASES, ensureSources } from '../release.ts'
+import { LAST_RELEASE, ensureSources } from '../release.ts'
 import { Observer } from './observe/corpus.ts'
 import { KINDS, type Outcomes, readOutcomes, recordingPath } from './outcome.ts'
 
@@ -12,21 +13,18 @@ const { positionals: named, values: flags } = parseArgs({
   allowPositionals: true,
   options: { new: { type: 'boolean' } },
 })
-const releases = RELEASES.filter((release) => named.includes(release))
 const kinds = KINDS.filter((kind) => named.includes(kind))
-if (releases.length + kinds.length < named.length)
-  throw new Error(`expected some of ${[...RELEASES, ...KINDS].join(', ')}; got ${named.join(', ')}`)
+if (kinds.length < named.length)
+  throw new Error(`expected some of ${KINDS.join(', ')}; got ${named.join(', ')}`)
 
-for (const release of releases.length > 0 ? releases : RELEASES) {
-  await using observer = new Observer(await ensureSources(release))
-  for (const kind of kinds.length > 0 ? kinds : KINDS) {
-    const known = flags.new ? await readOutcomes(release, kind) : {}
-    const outcomes = await observer.observe(kind, known)
-    const path = recordingPath(release, kind)
-    await mkdir(dirname(path), { recursive: true })
-    await writeFile(path, formatOutcomes(outcomes))
-    printRejected(`${release} ${kind}`, outcomes, known)
-  }
+await using observer = new Observer(await ensureSources(LAST_RELEASE))
+for (const kind of kinds.length > 0 ? kinds : KINDS) {
+  const known = flags.new ? await readOutcomes(kind) : {}
+  const outcomes = await observer.observe(kind, known)
+  const path = recordingPath(kind)
+  await mkdir(dirname(path), { recursive: true })
+  await writeFile(path, formatOutcomes(outcomes))
+  printRejected(kind, outcomes, known)
 }
 
 /** Lists rejected cases for review, because a case that is rejected by mistake tests nothing. */

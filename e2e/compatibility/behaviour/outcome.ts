@@ -4,7 +4,7 @@ import { join } from 'node:path'
 
 import { isFields } from '#crds/validation/schema.ts'
 
-import { RECORDED } from '../release.ts'
+import { LAST_RELEASE, RECORDED } from '../release.ts'
 
 /** `why` only appears in test failure reports. It is neither recorded nor compared. */
 export type Outcome =
@@ -23,11 +23,10 @@ const TOLERANCE: Record<Kind, number> = { models: 1e-5, training: 1e-3, requests
 export const accepted = (result: unknown): Outcome => ({ accepted: true, result })
 export const rejected = (why: string): Outcome => ({ accepted: false, why })
 
-export const recordingPath = (release: string, kind: Kind): string =>
-  join(RECORDED, release, 'behaviour', `${kind}.json`)
+export const recordingPath = (kind: Kind): string => join(RECORDED, LAST_RELEASE, 'behaviour', `${kind}.json`)
 
-export async function readOutcomes(release: string, kind: Kind): Promise<Outcomes> {
-  return JSON.parse(await readFile(recordingPath(release, kind), 'utf8')) as Outcomes
+export async function readOutcomes(kind: Kind): Promise<Outcomes> {
+  return JSON.parse(await readFile(recordingPath(kind), 'utf8')) as Outcomes
 }
 
 /** Returns no regressions for a case that the release rejected. A result may gain fields. */

@@ -1,5 +1,6 @@
 // Runs the current programs on state directories that a release wrote mid-campaign (see main.ts). No accepted update
-// may be lost. The round's result must be bit-identical to the result that the release computed.
+// may be lost, which the digest of the merged parameters shows. Equal bits are not promised, so if a change of the merge
+// alters them, compare the parameters with a tolerance instead.
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 

@@ -2,8 +2,6 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { locate } from '../release.ts'
-
 /** Each list is sorted. */
 export interface Names {
   /** Documented condition types, phases, condition reasons and event reasons. */
@@ -49,7 +47,7 @@ export function extractNames(sources: string): Names {
 export const listPossibleReasons = (sources: string): string[] => findUniqueMatches(readCode(sources), REASON)
 
 function readCode(sources: string): string {
-  return readAllFiles(SOURCE_DIRS.map((folder) => locate(sources, folder)).filter(existsSync), isProduct)
+  return readAllFiles(SOURCE_DIRS.map((folder) => join(sources, folder)).filter(existsSync), isProduct)
 }
 
 function isProduct(path: string): boolean {

@@ -1,10 +1,10 @@
-// Manifests, chart values and names that worked with a release must still work.
-// Record a release with `node e2e/compatibility/surface/main.ts <commit>`.
+// Manifests, chart values and names that worked with the previous release must still work.
+// Record that release with `node e2e/compatibility/surface/main.ts`.
 import { readFile } from 'node:fs/promises'
 
 import { beforeAll, describe, expect, it } from 'vitest'
 
-import { isBefore, PRESENT, RECORDED, RELEASES, WITH_TREES } from '../release.ts'
+import { LAST_RELEASE, PRESENT, RECORDED } from '../release.ts'
 import { listPossibleReasons } from './names.ts'
 import { findBreakingChanges } from './schemas.ts'
 import { type Surface, readSurface } from './surface.ts'
@@ -18,10 +18,10 @@ beforeAll(async () => {
 const missing = (before: readonly string[], now: readonly string[]): string[] =>
   before.filter((name) => !now.includes(name))
 
-describe.each(RELEASES)('the public API of release %s', (release) => {
+describe('the public API of the previous release', () => {
   let released: Surface
   beforeAll(async () => {
-    released = JSON.parse(await readFile(`${RECORDED}/${release}/surface.json`, 'utf8')) as Surface
+    released = JSON.parse(await readFile(`${RECORDED}/${LAST_RELEASE}/surface.json`, 'utf8')) as Surface
   })
 
   // Evaluates every new CEL rule on 3,000 samples, which takes minutes on a busy machine.
@@ -43,14 +43,8 @@ describe.each(RELEASES)('the public API of release %s', (release) => {
   })
 
   it('still accepts all released chart values, with the same defaults', () => {
-    // 0.5.0 renamed the default images on purpose. charts/upgrade.cluster.test.ts tests that the old names still work.
-    const withOldNames = JSON.stringify(present.values).replaceAll('"tributary.invalid/', '"tributary/')
-    const values = isBefore(release, WITH_TREES)
-      ? (JSON.parse(withOldNames) as Surface['values'])
-      : present.values
-    expect(findBreakingChanges(released.values, values)).toEqual([])
-    if (released.siteValues)
-      expect(findBreakingChanges(released.siteValues, present.siteValues ?? {})).toEqual([])
+    expect(findBreakingChanges(released.values, present.values)).toEqual([])
+    expect(findBreakingChanges(released.siteValues, present.siteValues)).toEqual([])
   })
 
   it('keeps every documented condition, reason and phase', () => {

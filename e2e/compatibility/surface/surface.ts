@@ -1,5 +1,5 @@
 // Reads a release's public API: CRD schemas, chart values and names. Excludes stored and wire formats.
-import { existsSync, globSync } from 'node:fs'
+import { globSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -12,8 +12,8 @@ export interface Surface {
   /** Keyed by the kind's plural name. */
   readonly kinds: Record<string, Kind>
   readonly values: Schema
-  /** The values of the site chart. Absent before 0.4.0. */
-  readonly siteValues?: Schema
+  /** The values of the site chart. */
+  readonly siteValues: Schema
   readonly names: Names
 }
 
@@ -46,9 +46,7 @@ export async function readSurface(sources: string): Promise<Surface> {
   return {
     kinds: Object.fromEntries(definitions.map((each) => [each.spec.names.plural, toKind(each)])),
     values: withoutProse(values) as Schema,
-    ...(existsSync(join(sources, SITE_VALUES)) && {
-      siteValues: withoutProse(JSON.parse(await read(SITE_VALUES))) as Schema,
-    }),
+    siteValues: withoutProse(JSON.parse(await read(SITE_VALUES))) as Schema,
     names: extractNames(sources),
   }
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 
 import { expect, it } from 'vitest'
 
-import { PRESENT, RECORDED, RELEASES } from '../release.ts'
+import { PRESENT, LAST_RELEASE, RECORDED } from '../release.ts'
 
 /** Rules for `buf breaking`. Deleting a field breaks older programs even if its number is reserved. */
 const RULES = [
@@ -17,7 +17,7 @@ const RULES = [
   'PACKAGE_SERVICE_NO_DELETE',
 ]
 
-it.each(RELEASES)('keeps the protobuf schema compatible with release %s', (release) => {
+it.each([LAST_RELEASE])('keeps the protobuf schema compatible with release %s', (release) => {
   const config = JSON.stringify({ version: 'v2', breaking: { use: RULES } })
   const against = join(RECORDED, release, 'wire')
   const { stdout, stderr, status } = spawnSync(

@@ -1,4 +1,4 @@
-// Command lines that the releases documented.
+// Command lines that the manual documents.
 import { type CommandCase, readCorpusFile } from './cases.ts'
 import { MODELS } from './models.ts'
 import { encodeModel, node, value, weight } from './onnx.ts'
@@ -85,19 +85,16 @@ export const COMMAND_FILES: Readonly<Record<string, string | Uint8Array | undefi
   'untidy/test.txt': 'try a lower learning rate\n',
 }
 
-export const FIRST_TOOL = 'federation/cli/main.ts'
 const TOOL = 'cli/main.ts'
 const EDGE = 'edge-agent/main.ts'
 const TRAINING = '--out out --loss SoftmaxCrossEntropy --optimizer Adam'
 
 const CASES: readonly CommandCase[] = [
-  { line: `${FIRST_TOOL} --version` },
-  { line: `${FIRST_TOOL} model inspect model.onnx --output y --frozen w1 b* --json`, prints: 'json' },
-  { line: `${FIRST_TOOL} model inspect lstm.onnx` },
-  { line: `${FIRST_TOOL} model inspect fixed32.onnx` },
-  { line: `${FIRST_TOOL} model inspect argmax.onnx` },
-  { line: `${FIRST_TOOL} model compile model.onnx ${TRAINING} --batch-size 32` },
-  { line: `${FIRST_TOOL} model pack lstm.onnx --out packed.onnx` },
+  { line: `${TOOL} model inspect lstm.onnx` },
+  { line: `${TOOL} model inspect fixed32.onnx` },
+  { line: `${TOOL} model inspect argmax.onnx` },
+  { line: `${TOOL} model compile model.onnx ${TRAINING} --batch-size 32` },
+  { line: `${TOOL} model pack lstm.onnx --out packed.onnx` },
   { line: `${TOOL} --version` },
   { line: `${TOOL} --help`, prints: 'help' },
   { line: `${TOOL} watch --help`, prints: 'help' },

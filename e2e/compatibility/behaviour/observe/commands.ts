@@ -8,10 +8,9 @@ import { CommandError, run } from '#build/common/run.ts'
 import { COMPILE_CACHE_ENV, resolveEntry } from '#util/process/testing/bundles.ts'
 
 import type { CommandCase } from '../corpus/cases.ts'
-import { COMMAND_FILES, FIRST_TOOL } from '../corpus/commands.ts'
+import { COMMAND_FILES } from '../corpus/commands.ts'
 import { type Outcome, accepted, rejected } from '../outcome.ts'
 
-const EXEC_BUNDLE = new URL('../../testing/exec-bundle.ts', import.meta.url)
 const TIMEOUT_MS = 600_000
 /** Matches a flag, or a command name at the start of a line of help text. */
 const LISTED = /--[a-z-]+|(?<=^ {2})[a-z][a-z-]+/gm
@@ -27,10 +26,9 @@ export async function observeCommand(sources: string, { line, prints }: CommandC
   const source = join(sources, entry)
   // The test bundles start faster than the sources, but lack the examples that `new` copies.
   const program = args[0] === 'new' ? source : fileURLToPath(resolveEntry(pathToFileURL(source)))
-  const preloads = entry === FIRST_TOOL ? [`--import=${EXEC_BUNDLE.href}`] : []
   const options = { cwd: folder.path, environment: COMPILE_CACHE_ENV, timeoutMs: TIMEOUT_MS }
   try {
-    const output = await run(process.execPath, [...preloads, program, ...args], options)
+    const output = await run(process.execPath, [program, ...args], options)
     const written = (await readdir(folder.path, { recursive: true })).filter((name) => !before.has(name))
     return accepted({ files: asSet(written), ...(prints && { output: parseOutput(output, prints) }) })
   } catch (error) {
