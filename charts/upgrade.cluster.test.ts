@@ -1,4 +1,4 @@
-// Checks that `helm upgrade --reuse-values` from every released chart gives the same result as a fresh installation.
+// Checks that `helm upgrade --reuse-values` from the previous release gives the same result as a fresh installation.
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
@@ -6,12 +6,22 @@ import { parseAllDocuments } from 'yaml'
 import { startApiServer, type ApiServer } from '#e2e/cluster/api-server.ts'
 import { checkoutFolder } from '#build/common/paths.ts'
 import { run } from '#build/common/run.ts'
-import { hasCommit } from '#e2e/compatibility/release.ts'
+import { FIRST_RELEASE, hasCommit, LAST_RELEASE } from '#e2e/compatibility/release.ts'
 import { ADDRESS, CHART, helm, NAMESPACE, renderChart, type Rendered } from './testing/helm.ts'
 
-const RELEASES = ['9a42cf6', '4c8f96b']
+/**
+ * The charts that an installation has gone through. With --reuse-values, Helm never stores a newer chart's defaults, so
+ * an installation of the previous release may still have only the values of the first one.
+ */
+const HISTORIES = [
+  { name: 'the previous release', commits: [LAST_RELEASE] },
+  { name: 'the previous release with the values of the first', commits: [FIRST_RELEASE, LAST_RELEASE] },
+]
 
-/** Only this value has a changed default. The test pins it, because --reuse-values correctly keeps the old default. */
+/**
+ * Only this value's default has changed since the first release.
+ * The test pins it, because --reuse-values correctly keeps the old default.
+ */
 const hub = { address: ADDRESS, resources: { limits: { memory: '2Gi' } } }
 
 /** Only the first test installs the CRDs, because installing them takes most of the time. */
@@ -29,13 +39,22 @@ afterAll(async () => {
 
 const onCluster = (): string[] => [`--namespace=${NAMESPACE}`, `--kubeconfig=${server.kubeconfig}`]
 
-async function installRelease(commit: string, values: object): Promise<void> {
+async function extractChart(commit: string): Promise<string> {
   const dir = join(server.folder, commit)
   const archive = `${dir}.tar`
   mkdirSync(dir, { recursive: true })
   await run('git', ['-C', checkoutFolder, 'archive', `--output=${archive}`, `${commit}:charts/tributary`])
   await run('tar', ['-xf', archive, '-C', dir])
-  await helm(['install', 'tributary', dir, '--create-namespace', ...onCluster()], values)
+  return dir
+}
+
+async function installReleases([first = '', ...later]: readonly string[], values: object): Promise<void> {
+  await helm(
+    ['install', 'tributary', await extractChart(first), '--create-namespace', ...onCluster()],
+    values,
+  )
+  for (const commit of later)
+    await helm(['upgrade', 'tributary', await extractChart(commit), '--reuse-values', ...onCluster()], {})
 }
 
 async function upgrade(values: object = {}): Promise<Rendered[]> {
@@ -45,16 +64,16 @@ async function upgrade(values: object = {}): Promise<Rendered[]> {
 }
 
 // A shallow clone does not have the released charts.
-const hasReleases = (await Promise.all(RELEASES.map(hasCommit))).every(Boolean)
+const hasReleases = (await Promise.all([FIRST_RELEASE, LAST_RELEASE].map(hasCommit))).every(Boolean)
 
-describe.skipIf(!hasReleases).each(RELEASES)('helm upgrade --reuse-values from %s', (commit) => {
+describe.skipIf(!hasReleases).each(HISTORIES)('helm upgrade --reuse-values from $name', ({ commits }) => {
   afterEach(async () => {
     await helm(['uninstall', 'tributary', ...onCluster()])
   })
 
   it('keeps the installed values and applies the defaults of newer values', async () => {
     const values = { hub, logLevel: 'debug', agent: { port: 9000 } }
-    await installRelease(commit, values)
+    await installReleases(commits, values)
     expect(await upgrade()).toEqual(await renderChart(values))
   })
 
@@ -69,7 +88,7 @@ describe.skipIf(!hasReleases).each(RELEASES)('helm upgrade --reuse-values from %
       priorityClass: { create: true },
       proxy: { edge: 'http://site:3128' },
     }
-    await installRelease(commit, { hub, crds })
+    await installReleases(commits, { hub, crds })
     const expected = await renderChart({ hub, crds, ...added })
     expect(await upgrade(added)).toEqual(expected)
     expect(await upgrade()).toEqual(expected)
@@ -83,7 +102,7 @@ describe.skipIf(!hasReleases).each(RELEASES)('helm upgrade --reuse-values from %
       operator: { affinity: null, resources: { limits: { memory: null } } },
       agent: { nodeSelector },
     }
-    await installRelease(commit, values)
+    await installReleases(commits, values)
     expect(await upgrade()).toEqual(await renderChart(values))
   })
 })
