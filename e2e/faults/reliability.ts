@@ -172,21 +172,18 @@ export const RELIABILITY: Page = {
     transfers: { text: 'Uploads and downloads over a link that disconnects or silently stalls.' },
     upgrade: {
       text:
-        'Under requests, Helm upgrades the last release, rolls back after new fields were used, and upgrades again. Every stage trains a version. ' +
-        'A rollout that the last release has started waits at its canary throughout, and is then promoted and undone.',
+        'Under requests, Helm upgrades the previous release, rolls back after the new one has created objects, and upgrades again. Every stage trains a version. ' +
+        'A rollout that the previous release has started waits at its canary throughout, and is then promoted and undone.',
     },
     surge: {
       text:
-        'Two agents are upgraded from 0.4.0 and restarted with `agent.surge`, under requests on new and keep-alive ' +
+        'Two agents are upgraded from an earlier release and restarted with `agent.surge`, under requests on new and keep-alive ' +
         'connections, also while one model is unusable. Then the value is turned off and on.',
     },
     'shared-nodes': {
       text:
         'A namespace’s administrator runs the tutorial’s campaign in a labeled namespace, on an administrator’s profile with a ' +
         'running sensor. That user then tries to reach the host with pods, workloads, changed images, debug containers, `exec` and a token.',
-    },
-    'first-upgrade': {
-      text: 'A campaign runs while Helm upgrades the cluster from 0.1.0 to the current release.',
     },
     'small-node': {
       text:
@@ -198,7 +195,7 @@ export const RELIABILITY: Page = {
     rotation: {
       text:
         "The signing key and the hub's CA rotate during a campaign and under requests. Of three nodes, one is cut off " +
-        'until after the switch, and one runs the programs of 0.3.0.',
+        'until after the switch.',
     },
     tiers: {
       text: 'The same campaign runs without zones (flat) and with an edge controller in each of four zones.',

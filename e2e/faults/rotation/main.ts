@@ -1,14 +1,11 @@
 /*
  * `make faults T=e2e/faults/rotation`: rotates both keys during a campaign and under requests. One node is cut off until
- * after the switch, and one runs the programs of 0.3.0, whose pods are deleted when the command asks for it.
+ * after the switch.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { type Progress, step } from '#build/common/progress.ts'
-import { run } from '#build/common/run.ts'
-import { imageReference } from '#build/images/build.ts'
 import { row, type Row } from '#build/report/rows.ts'
 import { CLI_PROGRAM } from '#cli/testing/entry.ts'
 import { COMPONENTS, LABELS } from '#crds/common/names.ts'
@@ -16,8 +13,6 @@ import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { fetchOnNode } from '#e2e/cluster/fetch-on-node.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
-import { installAllPackages } from '#e2e/compatibility/packages.ts'
-import { ensureSources, WITH_PRIVACY } from '#e2e/compatibility/release.ts'
 import { deployModel, EXAMPLE, startRound } from '#e2e/product/campaign-namespace.ts'
 import { getRound, waitForCompletion, waitForRollout, waitForRound } from '#e2e/product/campaign-status.ts'
 import { restartEverything } from '#e2e/product/idle.ts'
@@ -32,24 +27,12 @@ const MINUTE = 60_000
 const REF = { namespace: 'rotation', name: EXAMPLE }
 const STEADY = 'edge-a1'
 const CUT = 'edge-a2'
-const OLD = 'edge-b1'
 const topology = { ...defaultTopology, nodes: defaultTopology.nodes.slice(0, 4) }
 
-await runOnCluster({ name: 'rotation', topology }, rotate, installWithOldNode)
-
-async function installWithOldNode(cluster: Cluster, progress: Progress): Promise<void> {
+await runOnCluster({ name: 'rotation', topology }, rotate, async (cluster, progress) => {
   await imagesUp(cluster, progress)
-  await step(progress, `the image of 0.3.0 on ${OLD}`, async () => {
-    const sources = await ensureSources(WITH_PRIVACY)
-    await installAllPackages(sources)
-    await run(process.execPath, ['build/images/build.ts'], { cwd: sources, timeoutMs: 20 * MINUTE })
-    await cluster.loadImage(join(sources, '.tributary', 'images', 'edge-agent.tar'), [OLD])
-    // That release still reported version 0.2.0.
-    const names = ['docker.io/tributary/edge-agent:0.2.0', imageReference('edge-agent')]
-    await cluster.execOnNode(OLD, ['ctr', '--namespace', 'k8s.io', 'images', 'tag', '--force', ...names])
-  })
   await step(progress, 'helm install', () => installRelease(cluster, { chart: CHART }))
-}
+})
 
 async function rotate(cluster: Cluster, progress: Progress): Promise<{ rows: Row[] }> {
   await startTraining(cluster)
@@ -58,7 +41,7 @@ async function rotate(cluster: Cluster, progress: Progress): Promise<{ rows: Row
   const before = await listContainers(cluster)
   const requests = await startRequests(cluster, [STEADY, CUT], REF)
   await cluster.disconnectNode(CUT)
-  const switching = await runRotation(cluster, progress, ['--until=switch'])
+  await runRotation(cluster, progress, ['--until=switch'])
   await step(progress, 'the hub uses the new keys', () => waitForHub(cluster))
   const named = (await runKeys(cluster, ['status'])).filter((line) => line.includes(`${CUT} (offline)`))
   await cluster.reconnectNode(CUT)
@@ -84,7 +67,7 @@ async function rotate(cluster: Cluster, progress: Progress): Promise<{ rows: Row
   return {
     rows: [
       row({
-        name: 'failed requests on the current agents',
+        name: 'failed requests',
         value: failures.length,
         ...none,
         unit: 'requests',
@@ -98,17 +81,11 @@ async function rotate(cluster: Cluster, progress: Progress): Promise<{ rows: Row
         note: `of ${accepted}, in ${rounds.length} rounds`,
       }),
       row({
-        name: 'current programs that restarted',
+        name: 'programs that restarted',
         value: restarted.length,
         ...none,
         unit: 'containers',
         note: [`of ${before.length}`, ...new Set(before).symmetricDifference(new Set(after))].join('; '),
-      }),
-      row({
-        name: 'pods of 0.3.0 that the command asked to delete',
-        value: switching.length,
-        goal: 3,
-        unit: 'pods',
       }),
       row({
         name: 'pods on the cut node that the command named',
@@ -155,11 +132,7 @@ async function waitForAllNodes(cluster: Cluster): Promise<void> {
   })
 }
 
-async function runKeys(
-  cluster: Cluster,
-  args: string[],
-  onLine?: (line: string) => Promise<void>,
-): Promise<string[]> {
+async function runKeys(cluster: Cluster, args: string[], onLine?: (line: string) => void): Promise<string[]> {
   const child = spawn(
     process.execPath,
     [CLI_PROGRAM, 'keys', ...args, `--kubeconfig=${cluster.kubeconfig}`],
@@ -171,26 +144,19 @@ async function runKeys(
   const lines: string[] = []
   for await (const line of createInterface(child.stdout)) {
     lines.push(line)
-    await onLine?.(line)
+    onLine?.(line)
   }
   const [code] = (await exited) as [number | null]
   if (code !== 0) throw new Error(`keys ${args.join(' ')} failed:\n${lines.join('\n')}`)
   return lines
 }
 
-/** Deletes the pods that the command waits for, as its user would. Returns their names. */
-async function runRotation(cluster: Cluster, progress: Progress, flags: string[]): Promise<string[]> {
-  const deleted: string[] = []
-  await runKeys(cluster, ['rotate', 'signing', 'hub', ...flags], async (line) => {
+async function runRotation(cluster: Cluster, progress: Progress, flags: string[]): Promise<void> {
+  await runKeys(cluster, ['rotate', 'signing', 'hub', ...flags], (line) => {
     progress.note(line)
-    const [, node, namespace = '', pod = ''] =
-      /^ {2}\w+: node (\S+): .*kubectl delete pod -n (\S+) (\S+)$/.exec(line) ?? []
-    if (node === undefined || deleted.includes(pod)) return
-    if (node !== OLD) throw new Error(`the command asks to delete a current program: ${line}`)
-    deleted.push(pod)
-    await cluster.kubectl(['delete', 'pod', '-n', namespace, pod, '--wait=false'])
+    // The command would wait for that deletion, but every program takes new keys without a restart.
+    if (line.includes('kubectl delete pod')) throw new Error(`the command asks to delete a pod: ${line}`)
   })
-  return deleted
 }
 
 async function waitForHub(cluster: Cluster): Promise<void> {
@@ -204,10 +170,7 @@ async function waitForHub(cluster: Cluster): Promise<void> {
 async function listContainers(cluster: Cluster): Promise<string[]> {
   const pods = await listObjects<Pod>(cluster, 'pods', '--all-namespaces')
   return pods
-    .filter(
-      ({ metadata, spec }) =>
-        [NAMESPACE, REF.namespace].includes(metadata.namespace ?? '') && spec?.nodeName !== OLD,
-    )
+    .filter(({ metadata }) => [NAMESPACE, REF.namespace].includes(metadata.namespace ?? ''))
     .map(({ metadata, spec, status }) => {
       const { restartCount, lastState } = status?.containerStatuses?.[0] ?? {}
       // Ignore the UID of the cut node's training pod. It is idle for several rounds, so the operator may replace it.

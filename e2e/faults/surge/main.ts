@@ -5,7 +5,7 @@ import { API_VERSION } from '#crds/common/names.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
-import { WITH_SITES } from '#e2e/compatibility/release.ts'
+import { LAST_RELEASE, VERSIONS } from '#e2e/compatibility/release.ts'
 import { EXAMPLE, deployModel } from '#e2e/product/campaign-namespace.ts'
 import { readManifest } from '#e2e/product/example.ts'
 import { CHART, edgeNodes, installRelease, listObjects, NAMESPACE } from '#e2e/product/install.ts'
@@ -24,8 +24,8 @@ const AGENTS = ['daemonset/tributary-agent', `--namespace=${NAMESPACE}`]
 const topology = { ...defaultTopology, nodes: defaultTopology.nodes.slice(0, 3) }
 
 await runOnCluster({ name: 'surge', topology }, runSuite, async (cluster, progress) => {
-  const chart = await loadRelease(cluster, progress, WITH_SITES)
-  await step(progress, 'helm install: 0.4.0', () => installRelease(cluster, { chart }))
+  const chart = await loadRelease(cluster, progress)
+  await step(progress, 'helm install: the previous release', () => installRelease(cluster, { chart }))
   await imagesUp(cluster, progress)
 })
 
@@ -51,7 +51,7 @@ async function runSuite(cluster: Cluster, progress: Progress): Promise<{ rows: R
     return [row({ name: `failed requests in ${name}`, ...failed, direction: 'atMost' })]
   }
   const rows = [
-    await upgrade('the upgrade from 0.4.0', { surge: true }),
+    await upgrade(`the upgrade from ${VERSIONS[LAST_RELEASE]}`, { surge: true }),
     ...(await restart('a rolling restart')),
   ]
   await deployUnusableModel(cluster, urls)

@@ -1,5 +1,5 @@
 /*
- * `make faults T=e2e/faults/upgrade`: installs the last release, upgrades, uses new fields, rolls back as
+ * `make faults T=e2e/faults/upgrade`: installs the previous release, upgrades, creates objects, rolls back as
  * `tributary rollback-check` advises, and upgrades again. Every stage trains a version, and every agent gets requests.
  * The rollout of another model stays open throughout, and is then promoted and undone.
  */
@@ -13,7 +13,6 @@ import { findCondition, type HasConditions } from '#crds/common/find-condition.t
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
-import { LAST_RELEASE } from '#e2e/compatibility/release.ts'
 import { deployModel, EXAMPLE, withSpec } from '#e2e/product/campaign-namespace.ts'
 import { getModel, type Ref, waitForCompletion } from '#e2e/product/campaign-status.ts'
 import { readManifest } from '#e2e/product/example.ts'
@@ -21,14 +20,7 @@ import { CHART, edgeNodes, installRelease, listObjects, NAMESPACE } from '#e2e/p
 import { waitForServed, withRequestLoad } from '#e2e/product/request-load.ts'
 import { imagesUp } from '#e2e/product/up.ts'
 import { runOnCluster } from '../on-cluster.ts'
-import {
-  applyNewFields,
-  EXPECTED_OBSTACLES,
-  EXPECTED_OLDER_OBSTACLES,
-  growTrees,
-  OLDER_VERSION,
-  TREES,
-} from './new-fields.ts'
+import { applyNewFields, EXPECTED_OBSTACLES, growTrees, TREES } from './new-fields.ts'
 import { findRolloutChanges, openRollout, STAGED, steerRollout } from './open-rollout.ts'
 import { loadRelease } from './released.ts'
 
@@ -42,9 +34,9 @@ const topology = {
 }
 
 await runOnCluster({ name: 'upgrade', topology }, runSuite, async (cluster, progress) => {
-  const chart = await loadRelease(cluster, progress, LAST_RELEASE)
+  const chart = await loadRelease(cluster, progress)
   await imagesUp(cluster, progress)
-  await step(progress, 'helm install: the last release', () => installRelease(cluster, { chart }))
+  await step(progress, 'helm install: the previous release', () => installRelease(cluster, { chart }))
 })
 
 async function runSuite(cluster: Cluster, progress: Progress) {
@@ -60,12 +52,9 @@ async function runSuite(cluster: Cluster, progress: Progress) {
   await train(2)
   const { result: misjudged, requests } = await withRequestLoad(cluster, [DIGITS, STAGED], async () => {
     await step(progress, 'helm upgrade', () => installRelease(cluster, { chart: CHART }))
-    await step(progress, 'use new fields', () => growTrees(cluster))
+    await step(progress, 'grow trees', () => growTrees(cluster))
     await train(3)
-    const wrong = [
-      ...(await checkRollback(cluster, EXPECTED_OBSTACLES)),
-      ...(await checkRollback(cluster, EXPECTED_OLDER_OBSTACLES, `--to=${OLDER_VERSION}`)),
-    ]
+    const wrong = await checkRollback(cluster)
     if (MUST_DELETE_CAMPAIGN)
       await cluster.kubectl(['delete', 'federatedround', TREES.name, `--namespace=${TREES.namespace}`])
     await step(progress, 'helm rollback', () => rollBack(cluster))
@@ -145,13 +134,9 @@ async function listVersions(cluster: Cluster): Promise<string[]> {
 }
 
 /** Returns the fields that the command missed or listed wrongly. */
-async function checkRollback(
-  { kubeconfig }: Cluster,
-  expected: readonly string[],
-  ...flags: string[]
-): Promise<string[]> {
-  const args = [CLI_PROGRAM, 'rollback-check', '--output=json', `--kubeconfig=${kubeconfig}`, ...flags]
-  const status = expected.length > 0 ? 3 : 0
+async function checkRollback({ kubeconfig }: Cluster): Promise<string[]> {
+  const args = [CLI_PROGRAM, 'rollback-check', '--output=json', `--kubeconfig=${kubeconfig}`]
+  const status = EXPECTED_OBSTACLES.length > 0 ? 3 : 0
   const stdout = await new Promise<string>((resolve, reject) => {
     execFile(process.execPath, args, { timeout: 5 * MINUTE }, (error, output) => {
       if ((error ? error.code : 0) === status) resolve(output)
@@ -160,7 +145,7 @@ async function checkRollback(
   })
   const { obstacles } = JSON.parse(stdout) as { obstacles: Obstacle[] }
   const listed = obstacles.map(({ kind, name, field }) => `${kind} ${name} ${field}`)
-  return [...new Set(listed).symmetricDifference(new Set(expected))]
+  return [...new Set(listed).symmetricDifference(new Set(EXPECTED_OBSTACLES))]
 }
 
 async function rollBack({ kubeconfig }: Cluster): Promise<void> {

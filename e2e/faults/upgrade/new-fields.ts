@@ -1,5 +1,5 @@
-// The newest fields that the upgrade test uses. `completion.offlineSeconds` is not released yet. Data set filters and
-// trees came with 0.5.0.
+// The objects that the upgrade test creates with the working version, and then keeps through a rollback. The working
+// version has no new manifest field yet. When it gets one, use it here and list it in EXPECTED_OBSTACLES.
 import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,20 +12,8 @@ import { edgeNodes } from '#e2e/product/install.ts'
 
 export const TREES = { namespace: 'upgrade', name: 'trees' }
 
-/** What `tributary rollback-check` must list for the last release. */
-export const EXPECTED_OBSTACLES: readonly string[] = ['FederatedRound trees spec.completion.offlineSeconds']
-
-/** A release that lacks all these fields. The test runs `rollback-check` for it, but does not roll back to it. */
-export const OLDER_VERSION = '0.4.0'
-export const EXPECTED_OLDER_OBSTACLES = [
-  ...EXPECTED_OBSTACLES,
-  // The model with the open rollout has the same name as the trained one, in another namespace.
-  'EdgeModel digits status.conditions[].reason: NameConflict',
-  'EdgeModel trees status.versions[].parentDigest: a version has trees',
-  'FederatedRound trees spec.trainer.type: Trees',
-  'FederatedRound trees spec.trainer.trees',
-  'DeviceProfile trees spec.datasets[].where',
-]
+/** What `tributary rollback-check` must list for the previous release, such as `FederatedRound trees spec.rounds`. */
+export const EXPECTED_OBSTACLES: readonly string[] = []
 
 const TIMEOUT_MS = 15 * 60_000
 const DATA_FILE = '/srv/tributary/trees/samples.csv'

@@ -5,7 +5,13 @@ import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { type Progress, step } from '#build/common/progress.ts'
 import { run } from '#build/common/run.ts'
 import { installAllPackages } from '#e2e/compatibility/packages.ts'
-import { FIRST_RELEASE, type Release, ensureSources, findPath } from '#e2e/compatibility/release.ts'
+import {
+  FIRST_RELEASE,
+  LAST_RELEASE,
+  type Release,
+  ensureSources,
+  findPath,
+} from '#e2e/compatibility/release.ts'
 import { images } from '#build/images/bundle.ts'
 import { installRelease } from '#e2e/product/install.ts'
 import { imagesUp } from '#e2e/product/up.ts'
@@ -27,7 +33,11 @@ export async function installReleased(cluster: Cluster, progress: Progress): Pro
 }
 
 /** Builds the release's images once and loads them onto the nodes. Returns the directory of its chart. */
-export async function loadRelease(cluster: Cluster, progress: Progress, release: Release): Promise<string> {
+export async function loadRelease(
+  cluster: Cluster,
+  progress: Progress,
+  release: Release = LAST_RELEASE,
+): Promise<string> {
   const sources = await ensureSources(release)
   const archives = images.map((image) => path.join(sources, '.tributary', 'images', `${image}.tar`))
   await step(progress, `images of release ${release}`, async () => {
