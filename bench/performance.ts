@@ -219,7 +219,7 @@ export const PERFORMANCE: Page = {
     },
     pods: {
       text:
-        'The chart’s pods on one edge node of a real cluster, with all their processes: first release 0.3.0, then this checkout. ' +
+        'The chart’s pods on one edge node of a real cluster, with all their processes: first the release that the rows name, then this checkout. ' +
         'Memory is the median of rounds 10 to 20 of the digits example, while the agent gets up to five requests a second and a ' +
         'collector waits for MQTT messages. Proportional memory divides each shared page among the processes that use it. Times are ' +
         'medians of five replacements each during that campaign, in turns. On a busy node, the new agent mostly waits for CPU, of which it requests 50m.',

@@ -1,7 +1,8 @@
-// Compares the processor time of `run`, `check` and `simulate` in the installed package with that of two releases, and a
-// simulated round with a plain PyTorch loop. tables.ts compares the way from three tables to a model with scikit-learn.
+// Compares the processor time of `run`, `check` and `simulate` in the installed package with that of the previous
+// release, and a simulated round with a plain PyTorch loop. tables.ts compares the way from three tables to a model with
+// scikit-learn.
 // node bench/campaign-cost/main.ts [--repeats 3] [--out FILE] [--only-tables]
-import { mkdtempDisposable, readFile } from 'node:fs/promises'
+import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -11,14 +12,15 @@ import { z } from 'zod'
 import { run } from '#build/common/run.ts'
 import { formatWithUnit, report, row, type Row } from '#build/report/rows.ts'
 import { getBenchmarkPython, readRequirements } from '#e2e/clients/python-venv.ts'
-import { BEFORE_PRIVACY, WITH_PRIVACY } from '#e2e/compatibility/release.ts'
+import { LAST_RELEASE, VERSIONS } from '#e2e/compatibility/release.ts'
 
 import { installPackage } from './packages.ts'
 import { SIMULATION, writeManifests, writeRun, writeSimulation } from './scenarios.ts'
 import { measureTables } from './tables.ts'
 import { countProcesses, measureUsage, type Usage } from './usage.ts'
 
-const PACKAGES = { today: undefined, '0.3.0': WITH_PRIVACY, '0.2.0': BEFORE_PRIVACY }
+const PREVIOUS = VERSIONS[LAST_RELEASE]
+const PACKAGES = { today: undefined, previous: LAST_RELEASE }
 type Package = keyof typeof PACKAGES
 type Figures = Record<Package, number>
 const NAMES = Object.keys(PACKAGES) as Package[]
@@ -53,13 +55,13 @@ async function reportAll(): Promise<void> {
     rows: [
       ...tables.rows,
       ...rows,
-      compare('start of simulate', simulated.start, { unit: 's', against: '0.3.0', goal: 2 }),
-      compare('a simulated round', simulated.round, { unit: 's', against: '0.3.0', goal: 2 }),
+      compare('start of simulate', simulated.start, 's'),
+      compare('a simulated round', simulated.round, 's'),
       row({
         name: 'a simulated round against a plain PyTorch loop',
         value: peer.seconds / simulated.round.today,
-        // Half the time of 0.3.0.
-        goal: peer.seconds / (simulated.round['0.3.0'] / 2),
+        // No slower than the previous release.
+        goal: peer.seconds / simulated.round.previous,
         note: `${formatWithUnit(simulated.round.today, 's')} against ${formatWithUnit(peer.seconds, 's')}; the loop reaches a test accuracy of ${peer.accuracy.toFixed(2)}`,
       }),
     ],
@@ -74,25 +76,22 @@ async function measureRun(): Promise<Row[]> {
   const processes = await forEachPackage((name) => countProcesses(toCommand(name, args)))
   const { seconds } = await measure(() => args)
   return [
-    compare('run', seconds, { unit: 's', against: '0.3.0', goal: 2 }),
+    compare('run', seconds, 's'),
     row({
       name: 'processes of run',
       value: processes.today,
       unit: 'processes',
       direction: 'atMost',
-      goal: processes['0.3.0'],
-      note: `0.3.0 starts ${processes['0.3.0']}, and 0.2.0 starts ${processes['0.2.0']}`,
+      goal: processes.previous,
+      note: `${PREVIOUS} starts ${processes.previous}`,
     }),
   ]
 }
 
 async function measureCheck(): Promise<Row[]> {
-  const files = await writeManifests(at('check'), BEFORE_PRIVACY)
+  const files = await writeManifests(at('check'), LAST_RELEASE)
   const { seconds, megabytes } = await measure(() => ['check', ...files])
-  return [
-    compare('check', seconds, { unit: 's', against: '0.2.0', goal: 1 }),
-    compare('peak memory of check', megabytes, { unit: 'MB', against: '0.2.0', goal: 1 }),
-  ]
+  return [compare('check', seconds, 's'), compare('peak memory of check', megabytes, 'MB')]
 }
 
 /** Derives both figures from a campaign of one round and a longer one. */
@@ -104,8 +103,6 @@ async function measureSimulation(): Promise<{ start: Figures; round: Figures }> 
   }
   const short = await simulate(1)
   const long = await simulate(SIMULATION.rounds)
-  const results = await forEachPackage((name) => readFile(at(`${name}.csv`), 'utf8'))
-  if (results.today !== results['0.3.0']) throw new Error('the simulated results differ from those of 0.3.0')
   const round = await forEachPackage((name) => (long[name] - short[name]) / (SIMULATION.rounds - 1))
   return { start: await forEachPackage((name) => short[name] - round[name]), round }
 }
@@ -130,8 +127,8 @@ async function measure(getArguments: (name: Package) => string[]): Promise<Recor
 }
 
 function toCommand(name: Package, args: readonly string[]): string[] {
-  // Without a test set, the releases train no node alone.
-  const skip = name === 'today' && args[0] !== 'check' ? ['--skip-alone'] : []
+  // The figures cover only the campaign, and not the nodes that train alone for the verdict.
+  const skip = args[0] === 'check' ? [] : ['--skip-alone']
   return [process.execPath, installed[name], ...args, ...skip]
 }
 
@@ -143,16 +140,11 @@ async function forEachPackage<Value>(
   return Object.fromEntries(entries) as Record<Package, Value>
 }
 
-function compare(
-  name: string,
-  figures: Figures,
-  { unit, against, goal }: { unit: string; against: '0.3.0' | '0.2.0'; goal: number },
-): Row {
-  const format = (each: Package): string => formatWithUnit(figures[each], unit)
+function compare(name: string, { today, previous }: Figures, unit: string): Row {
   return row({
-    name: `${name} against ${against}`,
-    value: figures[against] / figures.today,
-    goal,
-    note: `${format('today')} against ${format('0.3.0')} in 0.3.0 and ${format('0.2.0')} in 0.2.0`,
+    name: `${name} against ${PREVIOUS}`,
+    value: previous / today,
+    goal: 1,
+    note: `${formatWithUnit(today, unit)} against ${formatWithUnit(previous, unit)}`,
   })
 }

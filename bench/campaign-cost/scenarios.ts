@@ -1,4 +1,4 @@
-// Writes the inputs of the measured commands. They use only fields that 0.2.0 has.
+// Writes the inputs of the measured commands. They use only fields that the previous release has.
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 
@@ -49,7 +49,7 @@ const EXAMPLES = [
   'coap/manifests/device-profile',
   'zones/manifests/federated-round',
   'traffic/sensors/device-profile',
-  'traffic/sensors/edge-model',
+  'machines/manifests/edge-model',
 ]
 
 /** Writes 14 manifests: those of the examples of `release`, and the simulated FederatedRound. Returns their paths. */

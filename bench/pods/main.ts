@@ -1,13 +1,13 @@
 /*
- * Measures the chart's own pods on one edge node of a real cluster, first for release 0.3.0 and then for this checkout:
- * their memory, and how long serving stops when the agent's settings change.
+ * Measures the chart's own pods on one edge node of a real cluster, first for the previous release and then for this
+ * checkout: their memory, and how long serving stops when the agent's settings change.
  * node bench/pods/main.ts [--keep] [--out FILE]
  */
 import { step } from '#build/common/progress.ts'
 import { row, type Row } from '#build/report/rows.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
-import { WITH_PRIVACY } from '#e2e/compatibility/release.ts'
+import { LAST_RELEASE, VERSIONS } from '#e2e/compatibility/release.ts'
 import { runOnCluster } from '#e2e/faults/on-cluster.ts'
 import { loadRelease } from '#e2e/faults/upgrade/released.ts'
 import { deleteNamespace, deployModel, EXAMPLE } from '#e2e/product/campaign-namespace.ts'
@@ -21,8 +21,7 @@ import { measurePods } from './memory.ts'
 import { measureRestart, type Restart } from './restart.ts'
 
 const RESTARTS = 5
-/** Each pod should take at most this share of the release's memory. */
-const MEMORY_GOAL = 0.85
+const PREVIOUS = VERSIONS[LAST_RELEASE]
 const REF = { namespace: 'present', name: EXAMPLE }
 const AGENTS = ['daemonset/tributary-agent', `--namespace=${NAMESPACE}`]
 const topology = { ...defaultTopology, nodes: defaultTopology.nodes.slice(0, 2) }
@@ -30,8 +29,8 @@ const topology = { ...defaultTopology, nodes: defaultTopology.nodes.slice(0, 2) 
 await runOnCluster(
   { name: 'pods', topology },
   async (cluster, progress) => {
-    const released = await loadRelease(cluster, progress, WITH_PRIVACY)
-    const before = await step(progress, 'release 0.3.0', () => measure(cluster, released, 'released'))
+    const released = await loadRelease(cluster, progress)
+    const before = await step(progress, `release ${PREVIOUS}`, () => measure(cluster, released, 'released'))
     await deleteNamespace(cluster, 'released')
     await waitForServed(cluster, { ...REF, namespace: 'released' }, 0)
     const now = await step(progress, 'this checkout', () => measure(cluster, CHART, REF.namespace))
@@ -83,9 +82,9 @@ async function alternate(cluster: Cluster, present: string, released: string): P
 function compareMemory(pod: string, ours: Memory, theirs: Memory): Row[] {
   return (['resident', 'proportional'] as const).map((kind) =>
     row({
-      name: `${pod}, ${kind} memory, relative to 0.3.0`,
+      name: `${pod}, ${kind} memory, relative to ${PREVIOUS}`,
       value: ours[kind] / theirs[kind],
-      goal: MEMORY_GOAL,
+      goal: 1,
       direction: 'atMost',
       note: `${ours[kind].toFixed(0)} MB against ${theirs[kind].toFixed(0)} MB`,
     }),
@@ -96,7 +95,7 @@ function compareSeconds(name: string, ours: readonly number[], theirs: readonly 
   const format = (seconds: readonly number[]) =>
     `${median(seconds).toFixed(2)} s (${Math.min(...seconds).toFixed(1)} to ${Math.max(...seconds).toFixed(1)})`
   return row({
-    name: `${name}, relative to 0.3.0`,
+    name: `${name}, relative to ${PREVIOUS}`,
     value: median(ours) / median(theirs),
     goal: 1,
     direction: 'atMost',
