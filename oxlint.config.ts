@@ -78,7 +78,6 @@ export default defineConfig({
     '/node_modules/',
     '/.tributary/',
     '/dist/',
-    '/federation',
     '/coverage/',
     'generated/',
     '/charts/tributary/',

@@ -14,8 +14,7 @@ const minutes = (n: number): number => seconds(60 * n)
 
 const suffixed = (suffix: string): string[] => [`**/*.${suffix}.test.ts`]
 const OTHER_SUITES = ['loopback', 'cluster', 'e2e', 'oracle'].flatMap(suffixed)
-// `federation` is a link to libraries/federation.
-const EXCLUDED = [...configDefaults.exclude, '.tributary/**', 'dist/**', 'federation/**']
+const EXCLUDED = [...configDefaults.exclude, '.tributary/**', 'dist/**']
 const SETUP = ['./build/test-runner/seed.ts', './build/test-runner/compile-cache.ts']
 const BUNDLES = './build/test-runner/bundles.ts'
 

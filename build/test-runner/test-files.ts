@@ -22,7 +22,6 @@ export async function runTestFiles(files: readonly string[]): Promise<{ parts: P
   const argv = [
     ...['vitest', 'run', '--reporter=default', '--reporter=json', `--outputFile.json=${REPORT}`],
     ...[`--reporter=${import.meta.dirname}/failures.ts`, `--outputFile.failures=${FAILURES}`],
-    // Vitest matches substrings, so cli/main.test.ts also selects federation/cli/main.test.ts.
     ...files,
   ]
   const startMs = performance.now()
