@@ -201,14 +201,15 @@ export const PERFORMANCE: Page = {
         '`tributary simulate` trains on 4,000 digits, split evenly, for 20 rounds with every node; accuracy is on 1,000 others, ' +
         'with and without the guarantee. **One seed,** so differences of a point or two are chance. Nothing was tuned: softmax ' +
         'regression at 14 × 14 uses SGD at 0.5, and clipping has its defaults. Delta is 10⁻⁶ for `Nodes` and 10⁻⁵ for `Rows`. ' +
-        'The CNN has no goal; it keeps the optimizer of its example, and has 10 rounds with `Rows`.',
+        'The CNN has no goal; it keeps the optimizer of its example, and has 10 rounds with `Rows`. With `Rows`, a ' +
+        'step samples one batch on average, and softmax regression without the guarantee uses SGD at 0.05 with momentum 0.9.',
     },
     consortium: {
       text:
         '`init --epsilon` and `simulate` without an edit, on random parts of 300 to 3,000 rows, or of fewer for `computers` and ' +
         '`patients`. Notes give the mean and the range of five seeds for the census table, and of three for the others. Opacus ' +
         'trains the same linear model on the pooled rows, with the best of five learning rates on the test rows. It protects ' +
-        'single rows, also in `patients`, where Tributary protects 4,595 people. `minRows` gets the best of three rates. ' +
+        'single rows, also in `patients`, where Tributary protects 4,595 people. ' +
         '**The defaults were tuned with the census table, and the sites are alike.** That table needs the directory ' +
         '`TRIBUTARY_BENCH_CENSUS`.',
     },

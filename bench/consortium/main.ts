@@ -10,7 +10,6 @@ import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs, promisify } from 'node:util'
-import { parseDocument } from 'yaml'
 import { z } from 'zod'
 
 import { checkoutFolder } from '#build/common/paths.ts'
@@ -38,8 +37,6 @@ const Peer = z.object({ central: z.number(), constant: z.number() })
 const CENSUS = process.env['TRIBUTARY_BENCH_CENSUS']
 const MAX_POINTS = 2
 const MAX_RMSE_RATIO = 1.1
-/** The training rows of the smallest of the five sites, and a batch that gives the same sampling rate. */
-const SMALLEST = { minRows: 270, batchSize: 68, rates: [0.5, 1.5, 4] }
 const TIMEOUT_MS = 15 * 60_000
 
 const { values } = parseArgs({
@@ -64,8 +61,6 @@ for (const each of listCases().filter(({ name }) => values.only?.includes(name) 
   await tributary('check', '--strict', folder)
   const scores = await measure(folder, each)
   rows.push(await compareWithPeer(each, scores))
-  if (each.name === 'census-five' && each.epsilon === 1)
-    rows.push(await compareWithMinRows(folder, each, scores))
 }
 if (CENSUS === undefined)
   rows.push(row({ name: 'census', value: null, goal: 0, note: 'TRIBUTARY_BENCH_CENSUS is not set' }))
@@ -147,32 +142,6 @@ async function compareWithPeer(each: Case, scores: readonly number[]): Promise<R
   return isNumber
     ? row({ name: `${name}: RMSE`, value: ours / central, goal: MAX_RMSE_RATIO, direction: 'atMost', note })
     : row({ name: `${name}: accuracy`, value: ours - central, unit: 'points', goal: -MAX_POINTS, note })
-}
-
-/** minRows gets the learning rate that is best on the test rows. */
-async function compareWithMinRows(folder: string, each: Case, scores: readonly number[]): Promise<Row> {
-  const file = join(folder, 'manifests/federated-round.yaml')
-  const campaign = parseDocument(readFileSync(file, 'utf8'))
-  campaign.setIn(['spec', 'privacy', 'guarantee', 'rows'], { minRows: SMALLEST.minRows })
-  campaign.setIn(['spec', 'training', 'batchSize'], SMALLEST.batchSize)
-  const tryRate = (rate: number, runs: number): Promise<number[]> => {
-    campaign.setIn(['spec', 'training', 'optimizer', 'learningRate'], rate)
-    writeFileSync(file, campaign.toString())
-    return measure(folder, { ...each, runs })
-  }
-  let best = { rate: 0, score: 0 }
-  for (const rate of SMALLEST.rates) {
-    const score = mean(await tryRate(rate, 1))
-    if (score > best.score) best = { rate, score }
-  }
-  const other = await tryRate(best.rate, each.runs)
-  return row({
-    name: `${each.name}, epsilon ${each.epsilon}: accuracy against minRows`,
-    value: mean(scores) - mean(other),
-    unit: 'points',
-    goal: 0,
-    note: `${describe(scores)} against ${describe(other)}`,
-  })
 }
 
 function describe(scores: readonly number[]): string {

@@ -66,7 +66,7 @@ function buildManifests(scenario: Scenario, rowsPerNode: number): object[] {
 const countRounds = ({ model, type }: Scenario): number => (model === 'cnn' && type === 'Rows' ? 10 : 20)
 
 /** The CNN has the optimizer and batch size of its example. No value was chosen by its result. */
-function getTraining({ model, type }: Scenario): object {
+function getTraining({ model, type }: Scenario): { optimizer: object; epochs: number; batchSize: number } {
   const epochs = type === 'Nodes' ? 2 : 1
   if (model === 'cnn')
     return { optimizer: { type: 'SGD', learningRate: 0.05, sgd: { momentum: 0.9 } }, epochs, batchSize: 32 }
@@ -82,8 +82,9 @@ function getProtection(scenario: Scenario, rowsPerNode: number): object {
       aggregation: { clipping: { type: 'Adaptive' } },
       privacy: { guarantee: { ...claim, delta: 1e-6 } },
     }
-  const minRows = Math.floor(rowsPerNode * (1 - HOLDOUT))
-  return { privacy: { guarantee: { ...claim, delta: 1e-5, rows: { minRows } } } }
+  // A step then samples one batch on average.
+  const samplingRate = getTraining(scenario).batchSize / (rowsPerNode * (1 - HOLDOUT))
+  return { privacy: { guarantee: { ...claim, delta: 1e-5, rows: { samplingRate } } } }
 }
 
 /** Averages square blocks of pixels, down to `side` × `side`. */

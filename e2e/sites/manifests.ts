@@ -57,7 +57,10 @@ export const WARD_TRAINING = {
   seed: 1,
 }
 export const WARD_ROWS = {
-  guarantee: { type: 'Rows', epsilon: 3, delta: 1e-5, maxRounds: 2, rows: { minRows: 100 } },
+  evaluation: { split: 'Random' },
+  privacy: {
+    guarantee: { type: 'Rows', epsilon: 3, delta: 1e-5, maxRounds: 2, rows: { samplingRate: 0.16 } },
+  },
 }
 
 export function wardCampaign(name: string, model: string, minUpdates: number, spec: object = {}): Manifest {

@@ -191,9 +191,9 @@ it("spends the site's own budget, and refuses the campaign that would exceed it"
     approval: 'Automatic',
     datasets: { visits: { budget: { epsilon: 4, delta: 1e-5 } } },
   })
-  await apply(wardCampaign('private', 'plain', 1, { ...AT_SOUTH, privacy: WARD_ROWS }))
+  await apply(wardCampaign('private', 'plain', 1, { ...AT_SOUTH, ...WARD_ROWS }))
   await waitForCampaign('private', 'Complete')
-  await apply(wardCampaign('greedy', 'plain', 1, { ...AT_SOUTH, privacy: WARD_ROWS }))
+  await apply(wardCampaign('greedy', 'plain', 1, { ...AT_SOUTH, ...WARD_ROWS }))
   expect((await south.reach('greedy', 'Refused')).message).toContain("the site's budget is 4")
   expect(await south.command('status')).toMatch(/epsilon (3|2\.9\d*) of 4 is spent/)
 })

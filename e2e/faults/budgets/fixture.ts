@@ -74,9 +74,13 @@ export function createCampaign(
     epsilon,
     delta: 1e-6,
     maxRounds,
-    ...(type === 'Rows' && { rows: { minRows: 400 } }),
+    ...(type === 'Rows' && { rows: { samplingRate: 0.08 } }),
   }
-  const protection = type && { aggregation: { clipping: { type: 'Adaptive' } }, privacy: { guarantee } }
+  const protection = type && {
+    aggregation: { clipping: { type: 'Adaptive' } },
+    evaluation: { split: 'Random' },
+    privacy: { guarantee },
+  }
   const { spec } = minimalRound({ dataset: DATASET, rounds, ...protection, ...options.spec })
   return world.create(federatedRounds, { metadata: toRef(name), spec: FederatedRoundSpec.parse(spec) })
 }

@@ -74,7 +74,7 @@ await runOnCluster({ name: 'sites', topology }, async (cluster) => {
   if (!masked.some((weight) => Math.abs(weight) > 0.1)) throw new Error('the masked campaign has not trained')
   const difference = Math.max(...masked.map((weight, index) => Math.abs(weight - (reference[index] ?? NaN))))
   const budget = { dataset: 'visits', protects: 'Rows', epsilon: 5, delta: 1e-5 }
-  const [withSites, withNodes] = await federation.train('rows', 'None', { privacy: WARD_ROWS }, budget)
+  const [withSites, withNodes] = await federation.train('rows', 'None', WARD_ROWS, budget)
   return {
     rows: [
       ledger,

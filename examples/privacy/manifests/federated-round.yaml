@@ -26,8 +26,6 @@ spec:
   evaluation:
     holdoutFraction: 0.2
     split: Random
-  aggregation:
-    maxSamples: 2000
   privacy:
     guarantee:
       type: Rows
@@ -35,8 +33,10 @@ spec:
       delta: 0.00001
       maxRounds: 10
       rows:
-        # Training samples of the smallest node. More of them need less noise.
-        minRows: 600
+        # Each step uses this share of a node's training samples, which is about one batch.
+        samplingRate: 0.04
     secureAggregation:
       minMembers: 3
+      # The update of a large node is larger. `tributary check` says which range it needs.
+      maxChange: 20
   publish: OnCompletion
