@@ -5,6 +5,7 @@ import { isIP } from 'node:net'
 import * as z from 'zod'
 
 import { Key } from '#federation/privacy/masking/messages.ts'
+import { findMinRows } from '#federation/privacy/min-rows.ts'
 import { getMasking, type Protection, readProtection } from '#federation/privacy/settings.ts'
 import { MIN_BYTES_PER_SECOND } from '#federation/wire/transfer/pacer.ts'
 import { isCertificate, parseHubAddress } from '#federation/wire/endpoint.ts'
@@ -194,6 +195,8 @@ export function readProtectionSettings(
   } catch (error) {
     throw new SettingsError(`--protection: ${getErrorMessage(error)}`)
   }
+  const unsupported = findMinRows(protection)
+  if (unsupported !== undefined) throw new SettingsError(`--protection: ${unsupported}`)
   if (getMasking(protection) && operatorKey === undefined)
     throw new SettingsError(
       'environment: TRIBUTARY_OPERATOR_KEY: is not set, but secure aggregation needs it',

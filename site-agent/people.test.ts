@@ -20,7 +20,7 @@ import { getDecisionId } from './review/decisions.ts'
 import { describeFit } from './review/fit.ts'
 import { checkRules, listGaps } from './review/rules.ts'
 import { summarizeCampaign } from './review/summary.ts'
-import { GROUPS_SPEC, RATE_SPEC, VISITS_DATA, anAssignment } from './testing/assignments.ts'
+import { GROUPS_SPEC, ROWS_SPEC, VISITS_DATA, anAssignment } from './testing/assignments.ts'
 import { toFacts } from './testing/facts.ts'
 
 const dir = await mkdtemp(join(tmpdir(), 'tributary-people-'))
@@ -51,8 +51,8 @@ async function read(data: object, rules: object = PERSON): Promise<Dataset> {
 }
 
 const withEpsilon = (epsilon: number) => ({
-  ...RATE_SPEC,
-  privacy: { guarantee: { ...RATE_SPEC.privacy.guarantee, epsilon } },
+  ...ROWS_SPEC,
+  privacy: { guarantee: { ...ROWS_SPEC.privacy.guarantee, epsilon } },
 })
 
 describe('the review', () => {
@@ -89,7 +89,7 @@ describe('the review', () => {
   const MINIMUM = { require: { minCount: 10 } }
   const WHERE = { where: { ward: ['a'] } }
   it.each([
-    [PERSON, RATE_SPEC, {}, 'rows.groupBy ["patient"], or no such guarantee'],
+    [PERSON, ROWS_SPEC, {}, 'rows.groupBy ["patient"], or no such guarantee'],
     [{ ...PERSON, ...BUDGET }, {}, {}, 'of type Rows, with rows.groupBy ["patient"]'],
     [
       { ...PERSON, ...BUDGET, columns: ['age', 'dose', 'outcome'] },
@@ -101,7 +101,7 @@ describe('the review', () => {
     [MINIMUM, withEpsilon(10), {}, undefined],
     [MINIMUM, withEpsilon(10.5), {}, 'only up to epsilon 10'],
     [{ require: { minCount: 10, maxEpsilon: 100 } }, withEpsilon(100), WHERE, undefined],
-    [{ ...MINIMUM, ...BUDGET }, RATE_SPEC, WHERE, undefined],
+    [{ ...MINIMUM, ...BUDGET }, ROWS_SPEC, WHERE, undefined],
     [{}, withEpsilon(100), WHERE, undefined],
   ])('under %j judges campaign %#', async (rules, spec, data, message) => {
     const refusal = await review(rules, spec, data).then(() => undefined, String)

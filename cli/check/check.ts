@@ -16,7 +16,7 @@ import { isBlocker, type StartFinding, toBlocker } from '#start-check/finding.ts
 import { ignoreClosedPipe } from '../output/print.ts'
 import { type Checked, listFiles, listModelDirs, listOfKind } from './checked.ts'
 import type { FolderReport } from './folder.ts'
-import { checkPrivacy, findPrivacyBlockers } from './privacy.ts'
+import { checkPrivacy, findMinRowsErrors, findPrivacyBlockers } from './privacy.ts'
 import { checkRanking } from './ranking.ts'
 import { findTrainerBlockers, getChartValues } from './trainers.ts'
 
@@ -78,7 +78,13 @@ async function readInput(
 ): Promise<Input> {
   const files: Omit<Input, 'path'>[] = []
   for (const file of await listFiles(path)) {
-    const { valid, others, errors, ...checked } = await readAndValidate(file)
+    const { others, ...checked } = await readAndValidate(file)
+    const findErrors = (object: Fields) => findMinRowsErrors({ file, object })
+    const errors = [
+      ...checked.errors,
+      ...checked.valid.flatMap(findErrors).map((each) => formatFinding(each)),
+    ]
+    const valid = checked.valid.filter((object) => findErrors(object).length === 0)
     const warnings = others
       .filter((object) => KINDS.some(({ kind }) => kind === object['kind']))
       .map((object) => formatWarning({ file, object }, SKIPPED_WARNING))

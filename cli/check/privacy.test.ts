@@ -1,10 +1,9 @@
 import { expect, it } from 'vitest'
-import { PROTECTIONS } from '#crds/testing/invalid-privacy.ts'
+import { PROTECTIONS, WITH_MIN_ROWS } from '#crds/testing/invalid-privacy.ts'
 import { minimalModel, minimalProfile, minimalRound } from '#crds/testing/manifests.ts'
 import { validate } from '#crds/validation/validate.ts'
-import { UNCOVERED } from '#federation/privacy/uncovered.ts'
 import { formatFinding } from '#local/folder/finding.ts'
-import { checkPrivacy, findPrivacyBlockers } from './privacy.ts'
+import { checkPrivacy, findMinRowsErrors, findPrivacyBlockers } from './privacy.ts'
 
 it("reports the conflicts of a campaign's privacy with its model and its data set", () => {
   const manifests = [
@@ -59,18 +58,27 @@ it('warns that perRound may change the groups of secure aggregation', () => {
 })
 
 it.each([
-  { window: { rows: 1, order: 'RowsFirst', everySeconds: 2 }, want: UNCOVERED.everySeconds },
-  { csv: { skipLines: [3] }, want: UNCOVERED.skipLines },
-  { csv: { skipLines: [2], header: ['a', 'y'] }, want: UNCOVERED.skipLines },
+  { window: { rows: 1, order: 'RowsFirst', everySeconds: 2 }, want: 'window.everySeconds' },
+  { csv: { skipLines: [3] }, want: 'csv.skipLines' },
+  { csv: { skipLines: [2], header: ['a', 'y'] }, want: 'csv.skipLines' },
   { csv: { skipLines: [2] } },
   { csv: { skipLines: [4, 1, 2] } },
-  { csv: { skipLines: [1], header: ['a', 'y'] } },
-])('warns about rows that are chosen by position: $window $csv', ({ window, csv, want }) => {
+  { csv: { skipLines: [1], header: ['a', 'y'], delimiter: ',' } },
+])('rejects rows that are chosen by position: $window $csv', ({ window, csv, want }) => {
   const manifests = [
     minimalModel({ inputs: [{ columns: [{ name: 'a' }], ...(window && { window }) }] }),
     minimalProfile({ datasets: [{ name: 'digits', hostPath: '/srv/a.csv', ...(csv && { csv }) }] }),
     minimalRound(PROTECTIONS.Rows, 'rows'),
   ]
   const checked = manifests.map((manifest) => ({ file: 'a.yaml', object: validate({ ...manifest }).object }))
-  expect(checkPrivacy(checked)).toEqual(want ? [`a.yaml: FederatedRound "rows": warning: ${want}`] : [])
+  expect(findPrivacyBlockers(checked).map(({ message }) => message)).toEqual(
+    want ? [expect.stringContaining(want)] : [],
+  )
+})
+
+it('rejects minRows, with its value and the remedy', () => {
+  const checked = [{ file: 'a.yaml', object: validate({ ...minimalRound(WITH_MIN_ROWS) }).object }]
+  expect(checked.flatMap(findMinRowsErrors).map(({ message }) => message)).toEqual([
+    expect.stringMatching(/rows\.minRows is 2000, .* rows\.samplingRate instead, such as 0\.016,/),
+  ])
 })

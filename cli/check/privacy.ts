@@ -4,16 +4,13 @@ import { withFiles } from '#crds/device-profile/readings.ts'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import type { PrivacyBudgetSpec } from '#crds/privacy-budget/privacy-budget.ts'
+import { findMinRowsInSpec } from '#federation/privacy/min-rows.ts'
 import { findUnreachableEpsilon } from '#federation/privacy/settings-from-spec.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
 import { type Finding, locate } from '#local/folder/finding.ts'
 import { formatWarning } from '#local/folder/manifests.ts'
 import { findDatasetConflict, findModelConflict } from '#operator/federated-round/privacy-conflicts.ts'
-import {
-  checkChangingGroups,
-  checkReleasedMetric,
-  checkRowsCovered,
-} from '#operator/federated-round/privacy-warnings.ts'
+import { checkChangingGroups, checkReleasedMetric } from '#operator/federated-round/privacy-warnings.ts'
 import { getModelDataConfig, getSurveyShape } from '#operator/federated-round/training-pod/dataset-config.ts'
 import { listBudgetConflicts } from './budgets.ts'
 import { type Checked, listOfKind } from './checked.ts'
@@ -24,16 +21,18 @@ interface Neighbors {
 }
 
 export function checkPrivacy(valid: readonly Checked[]): string[] {
-  const neighbors = listNeighbors(valid)
-  return listOfKind<FederatedRoundSpec>(valid, 'FederatedRound').flatMap((campaign) => {
-    const { model, datasets } = findInputs(campaign, neighbors)
-    return [
-      checkReleasedMetric(campaign.spec) ?? [],
-      checkChangingGroups(campaign.spec) ?? [],
-      checkRowsCovered(campaign.spec, model?.data, datasets) ?? [],
-    ]
+  return listOfKind<FederatedRoundSpec>(valid, 'FederatedRound').flatMap((campaign) =>
+    [checkReleasedMetric(campaign.spec) ?? [], checkChangingGroups(campaign.spec) ?? []]
       .flat()
-      .map((message) => formatWarning(campaign, message))
+      .map((message) => formatWarning(campaign, message)),
+  )
+}
+
+/** The schema accepts minRows for the sake of backups, but no cluster runs it, so it is an error and not a blocker. */
+export function findMinRowsErrors(checked: Checked): Finding[] {
+  return listOfKind<FederatedRoundSpec>([checked], 'FederatedRound').flatMap((campaign) => {
+    const message = findMinRowsInSpec(campaign.spec)
+    return message === undefined ? [] : [locate(campaign, 'spec.privacy.guarantee.rows.minRows', message)]
   })
 }
 
@@ -56,6 +55,8 @@ const listNeighbors = (valid: readonly Checked[]): Neighbors => ({
 export function listPrivacyConflicts(campaign: Manifest<FederatedRoundSpec>, neighbors: Neighbors): string[] {
   const { spec } = campaign
   if (!spec.privacy) return []
+  const minRows = findMinRowsInSpec(spec)
+  if (minRows !== undefined) return [minRows]
   const { model, datasets } = findInputs(campaign, neighbors)
   const ofProfiles = datasets.map((dataset) => {
     const conflict = findDatasetConflict(spec, dataset)

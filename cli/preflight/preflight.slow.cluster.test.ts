@@ -182,10 +182,11 @@ it("reports the operator's objection to a campaign, and does not compile its mod
     metadata: { name: 'scaled' },
     data: { 'model.onnx': 'no model' },
   })
-  const guarantee = { type: 'Rows', epsilon: 4, delta: 1e-6, maxRounds: 40, rows: { minRows: 600 } }
+  const guarantee = { type: 'Rows', epsilon: 4, delta: 1e-6, maxRounds: 40, rows: { samplingRate: 0.05 } }
   const file = await writeRound('private', {
     modelRef: { name: 'scaled' },
     participants: { profiles: ['dark'] },
+    evaluation: { split: 'Random' },
     privacy: { guarantee },
   })
   const output = await run(file)

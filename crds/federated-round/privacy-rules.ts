@@ -20,7 +20,6 @@ function requireUnless(exempt: string, requirements: readonly Requirement[]): Ru
 const guarantee = 'self.privacy.guarantee'
 const masking = 'self.privacy.secureAggregation'
 const NO_GUARANTEE = `!has(self.privacy) || !has(${guarantee})`
-const HAS_NODES = `(has(${guarantee}) && ${guarantee}.type == 'Nodes')`
 const HAS_RATE = `(has(${guarantee}) && has(${guarantee}.rows) && has(${guarantee}.rows.samplingRate))`
 const codec = 'self.transfer.upload.codec.type'
 const MEANS = celList(MEAN_METRICS)
@@ -142,23 +141,9 @@ const ROWS: readonly Requirement[] = [
     'Ditto reports the metrics of a model trained without noise, which guarantee type Rows does not cover: use LocalParameters',
   ],
   [
-    'privacy.guarantee.rows.minRows',
-    `!has(${guarantee}.rows) || !has(${guarantee}.rows.minRows) || !has(self.training) || ${guarantee}.rows.minRows >= 2 * self.training.batchSize`,
-    'minRows must be at least twice training.batchSize, so that batches are samples of the rows: raise it, or lower batchSize',
-  ],
-  [
     'evaluation.split',
-    `${HAS_RATE} || self.evaluation.split != 'Stratified'`,
-    "with Stratified, one row's label moves other rows between training and evaluation, which guarantee type Rows does not cover: use Random or Tail",
-  ],
-  [
-    'evaluation.split',
-    `${HAS_RATE} || self.evaluation.split != 'Groups'`,
-    'with Groups, one row can move a whole group between training and evaluation, which guarantee type Rows does not cover: use Random or Tail',
-  ],
-  [
-    'evaluation.split',
-    `!${HAS_RATE} || self.evaluation.split == 'Random'`,
+    // A finished campaign with minRows may have Tail, and must be restorable.
+    `self.evaluation.split == 'Random' || (!${HAS_RATE} && self.evaluation.split == 'Tail')`,
     'with this split, one row can decide whether others are held out, which rows.samplingRate does not cover: use Random; with rows.groupBy it keeps groups whole',
     'self.evaluation.split',
   ],
@@ -209,7 +194,7 @@ const SECURE_AGGREGATION: readonly Requirement[] = [
   ],
   [
     'aggregation.maxSamples',
-    `has(self.aggregation.maxSamples) || ${HAS_NODES} || ${HAS_RATE}`,
+    `has(self.aggregation.maxSamples) || has(${guarantee})`,
     'secureAggregation encodes weights as a share of aggregation.maxSamples: set it to the samples of your largest node, or use guarantee type Nodes',
   ],
   [

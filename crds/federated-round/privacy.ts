@@ -16,34 +16,33 @@ const Rows = z
       .max(1)
       .optional()
       .describe(
-        "Share of a node's samples (or groups) that each training step uses. A round has training.epochs / samplingRate steps. A node with more samples changes the model more, because every node divides the sum of a step's gradients by the same training.batchSize. Set either this field or minRows. With samplingRate, a node needs no minimum number of samples.",
+        "Share of a node's samples (or groups) that each training step uses. A round has training.epochs / samplingRate steps. A node with more samples changes the model more, because every node divides the sum of a step's gradients by the same training.batchSize. A node needs no minimum number of samples. Required.",
       ),
     groupBy: BOUNDS.groupBy
       .meta({ 'x-kubernetes-list-type': 'atomic' })
       .optional()
       .describe(
-        "Columns that identify a group of rows, such as a patient's ID. The guarantee then protects all of a group's rows on a node, instead of one row. The campaign's metric becomes a mean over groups. List the same columns as in the data set's groupBy, and set samplingRate too.",
+        "Columns that identify a group of rows, such as a patient's ID. The guarantee then protects all of a group's rows on a node, instead of one row. The campaign's metric becomes a mean over groups. List the same columns as in the data set's groupBy.",
       ),
     minRows: BOUNDS.minRows
       .optional()
       .describe(
-        'Number of training samples that every node must have, not counting held-out ones. The noise is calibrated for this number. A node with fewer samples fails with DatasetTooSmall. A higher value needs less noise. This field is an older alternative to samplingRate.',
+        'Rejected, because it can reveal more than its epsilon states: a campaign with this field fails with PrivacyConflict. Use samplingRate. The schema accepts the field only so that finished campaigns can be restored from a backup.',
       ),
   })
   .meta(
     validations(
+      rule('has(self.samplingRate) || has(self.minRows)', 'set samplingRate, such as 0.15'),
       rule(
-        'has(self.samplingRate) != has(self.minRows)',
-        'set either samplingRate, such as 0.15, or minRows',
+        '!has(self.minRows) || !(has(self.samplingRate) || has(self.groupBy))',
+        'minRows is not supported: remove it, and use samplingRate',
+        { fieldPath: '.minRows' },
       ),
       rule(
         `!has(self.samplingRate) || self.samplingRate >= ${MIN_SAMPLING_RATE}`,
         `samplingRate must be at least ${MIN_SAMPLING_RATE}`,
         { fieldPath: '.samplingRate' },
       ),
-      rule('!has(self.groupBy) || has(self.samplingRate)', 'groupBy needs samplingRate in place of minRows', {
-        fieldPath: '.groupBy',
-      }),
     ),
   )
   .describe('Settings for type Rows.')

@@ -53,7 +53,7 @@ export const Training = z
       .max(1000)
       .default(1)
       .describe(
-        "Number of passes over a node's training samples in each round. With a privacy guarantee of type Rows, one pass is 1 / samplingRate steps. If the guarantee has minRows instead of samplingRate, one pass uses minRows samples.",
+        "Number of passes over a node's training samples in each round. With a privacy guarantee of type Rows, one pass is 1 / samplingRate steps.",
       ),
     classWeights: z
       .enum(['Equal', 'Balanced', 'SquareRoot'])

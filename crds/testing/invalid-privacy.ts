@@ -14,7 +14,7 @@ const claim = { epsilon: 8, delta: 0.000001, maxRounds: 20 }
 const adaptive = { clipping: { type: 'Adaptive' } }
 const fixed = { clipping: { type: 'Fixed', fixed: { maximumNorm: 0.5 } } }
 const loss = { type: 'SoftmaxCrossEntropy' }
-const rows = { type: 'Rows', rows: { maximumNorm: 1, minRows: 2000 } }
+const rows = { type: 'Rows', rows: { maximumNorm: 1, samplingRate: 0.016 } }
 const guarantee = (fields: Spec = {}): Spec => ({
   privacy: { guarantee: { type: 'Nodes', ...claim, ...fields } },
 })
@@ -26,7 +26,7 @@ const participants = (fields: Spec): Spec => ({
 export const PROTECTIONS = {
   hostile: { aggregation: { ...adaptive, maxSamples: 10000 }, ...participants({ maxRefusals: 3 }) },
   Nodes: { aggregation: adaptive, ...guarantee() },
-  Rows: { aggregation: adaptive, ...guarantee(rows) },
+  Rows: { aggregation: adaptive, evaluation: { split: 'Random' }, ...guarantee(rows) },
   masked: {
     aggregation: { maxSamples: 10000 },
     completion: { minUpdates: 5 },
@@ -34,6 +34,12 @@ export const PROTECTIONS = {
   },
 }
 const { Nodes, Rows, masked } = PROTECTIONS
+
+/** Only the schema accepts this, so that a finished campaign can be restored. */
+export const WITH_MIN_ROWS = {
+  aggregation: adaptive,
+  ...guarantee({ type: 'Rows', rows: { maximumNorm: 1, minRows: 2000 } }),
+}
 
 const rate = (fields: Spec = {}) => ({ type: 'Rows', rows: { samplingRate: 0.15, ...fields } })
 export const withSamplingRate = (fields: Spec = {}): Spec => ({
@@ -50,7 +56,9 @@ const withMasks = (fields?: Spec): Spec => ({
 export const PROTECTED_ROUNDS: Manifest[] = [
   ...Object.entries(PROTECTIONS).map(([name, spec]) => minimalRound(spec, name.toLowerCase())),
   minimalRound({ aggregation: fixed, ...withMasks() }, 'masked-nodes'),
-  minimalRound({ ...masked, ...withMasks(rows) }, 'masked-rows'),
+  minimalRound({ ...sampled, ...withMasks(rows) }, 'masked-rows'),
+  minimalRound(WITH_MIN_ROWS, 'min-rows'),
+  minimalRound({ ...masked, ...withMasks({ type: 'Rows', rows: { minRows: 2000 } }) }, 'masked-min-rows'),
   minimalRound(
     { ...Nodes, hierarchy: { type: 'Zones' }, evaluation: { metrics: ['accuracy'] } },
     'nodes-zones',
@@ -119,14 +127,11 @@ const CASES: Record<string, readonly (readonly [Spec, string, string])[]> = {
       'training loss',
     ],
     [{ personalization: { type: 'Ditto', ditto: { lambda: 1 } } }, 'personalization.type', 'without noise'],
-    [training({ batchSize: 1001 }), 'privacy.guarantee.rows.minRows', 'twice training.batchSize'],
-    [{ evaluation: { split: 'Groups' } }, 'evaluation.split', 'can move a whole group'],
-    [{ evaluation: { split: 'Stratified' } }, 'evaluation.split', 'use Random or Tail'],
     [training({ device: 'Auto' }), 'training.device', 'only on the CPU'],
   ],
   sampled: [
-    [guarantee(rate({ minRows: 2000 })), 'privacy.guarantee.rows', 'set either samplingRate'],
-    [guarantee({ type: 'Rows', rows: {} }), 'privacy.guarantee.rows', 'set either samplingRate'],
+    [guarantee(rate({ minRows: 2000 })), 'privacy.guarantee.rows.minRows', 'remove it, and use samplingRate'],
+    [guarantee({ type: 'Rows', rows: {} }), 'privacy.guarantee.rows', 'set samplingRate, such as 0.15'],
     [
       guarantee(rate({ samplingRate: 1.5 })),
       'privacy.guarantee.rows.samplingRate',
@@ -136,14 +141,15 @@ const CASES: Record<string, readonly (readonly [Spec, string, string])[]> = {
     [guarantee(rate({ groupBy: [] })), 'privacy.guarantee.rows.groupBy', 'at least 1'],
     [
       guarantee({ type: 'Rows', rows: { minRows: 2000, groupBy: ['patient'] } }),
-      'privacy.guarantee.rows.groupBy',
-      'needs samplingRate',
+      'privacy.guarantee.rows.minRows',
+      'remove it, and use samplingRate',
     ],
     [{ evaluation: { split: 'Tail' } }, 'evaluation.split', 'use Random'],
     [{ evaluation: { split: 'Groups' } }, 'evaluation.split', 'with rows.groupBy it keeps groups whole'],
     [{ evaluation: { split: 'Stratified' } }, 'evaluation.split', 'use Random'],
     [{ aggregation: { maxSamples: 9 } }, 'aggregation.maxSamples', 'weigh the same'],
   ],
+  minRows: [[{ evaluation: { split: 'Stratified' } }, 'evaluation.split', 'use Random']],
   masked: [
     [
       { aggregation: { ...median, maxSamples: 9 } },
@@ -177,7 +183,7 @@ const CASES: Record<string, readonly (readonly [Spec, string, string])[]> = {
 }
 
 export const privacy: InvalidManifest[] = [
-  ...Object.entries({ ...PROTECTIONS, sampled }).flatMap(([base, spec]) =>
+  ...Object.entries({ ...PROTECTIONS, sampled, minRows: WITH_MIN_ROWS }).flatMap(([base, spec]) =>
     (CASES[base] ?? []).map(([fields, field, words]) => ({
       name: `${base} with ${JSON.stringify(fields)}`,
       manifest: minimalRound({ ...spec, ...fields }),

@@ -1,6 +1,5 @@
 // The Trainer seam, and the messages between the main thread and the built-in engine's thread. Jobs carry the paths of
 // verified files.
-import type { LocalReport } from '#data-readers/table/notes.ts'
 import type { CampaignTypeName } from '#federation/campaign-types.ts'
 import type { EvaluationSettings } from '#federation/metrics/settings.ts'
 import type { RowsGuarantee } from '#federation/privacy/settings.ts'
@@ -166,7 +165,7 @@ export interface TrainJobResult {
 export interface EvaluateJobResult {
   readonly samples: number
   readonly metrics: Record<string, number>
-  /** Replaces `metrics` under a Rows guarantee with a sampling rate. */
+  /** Replaces `metrics` under a Rows guarantee. */
   readonly noisedMetric?: Ratio
   readonly statistics?: Statistics
   readonly form?: FormEvaluation
@@ -213,7 +212,7 @@ export type ThreadReply =
 /** The thread sends this notice, unprompted, whenever it has read a data set. */
 export interface ReadNotice {
   readonly kind: 'read'
-  readonly data: LocalReport
+  readonly data: DataReport
 }
 
 /** Counts the files that are new or changed. */

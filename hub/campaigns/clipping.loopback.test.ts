@@ -8,7 +8,6 @@ import {
   adaptiveClipping,
   fixedClipping,
   protectedTraining,
-  ROWS_GUARANTEE,
 } from '#federation/coordinator/testing/protection.ts'
 import { LateUpdates, RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { HubOptions } from '../options.ts'
@@ -138,15 +137,6 @@ describe('with an edge controller', () => {
     const { current } = await scenario.waitForPhase(Phase.EVALUATING)
     expect(await fleet.merged()).toEqual(near(...merged))
     expect(current?.clipping).toEqual({ norm: 5, clipped: 1, capped: 1 })
-  })
-
-  it('one of 0.3.0 gets no plan with independent rows', async () => {
-    const guarantee = { ...ROWS_GUARANTEE, independentRows: true as const }
-    const fleet = await start({ ...settings, training: protectedTraining({ guarantee }) })
-    await fleet.plan()
-    const old = new TestEdgeController(scenario, 'east')
-    await until(async () => (await scenario.campaign()).tiers[0]?.problemReason === 'ProtectionNotSupported')
-    expect(old.assignments).toEqual([])
   })
 
   it('one that cannot clip gets no plan, and its nodes use the hub', async () => {

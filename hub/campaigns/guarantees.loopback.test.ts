@@ -1,5 +1,5 @@
 // Tests what a real hub accepts, stores and shows in a campaign with a guarantee.
-import { readdir, writeFile } from 'node:fs/promises'
+import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pino } from 'pino'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -8,12 +8,12 @@ import { CAMPAIGN, containerTraining } from '#federation/coordinator/testing/pla
 import {
   adaptiveClipping,
   fixedClipping,
+  MIN_ROWS_GUARANTEE,
   NODES_GUARANTEE,
   protectedTraining,
-  RATE_GUARANTEE,
   ROWS_GUARANTEE,
 } from '#federation/coordinator/testing/protection.ts'
-import { getNominalHeldOut, serializeProtection } from '#federation/privacy/settings.ts'
+import { serializeProtection } from '#federation/privacy/settings.ts'
 import {
   LateUpdates,
   RoundState_Phase as Phase,
@@ -187,20 +187,62 @@ describe('under Nodes', () => {
   })
 })
 
-it('under Rows, the noised means of the nodes weigh the same, and no count is shown', async () => {
-  const fleet = await start({ training: protectedTraining(ROWS) })
-  await train(fleet)
-  await fleet.evaluate('a', { samples: 100, metrics: { loss: -0.5, accuracy: 0.9 } })
-  await fleet.evaluate('b', { samples: 300, metrics: { loss: 1.5 } })
-  await fleet.evaluate('c', { samples: 0, metrics: {} })
-  const { current } = await scenario.waitForPhase(Phase.DONE)
-  expect(current).toMatchObject({ samples: 0, trainingLoss: Number.NaN, details: undefined })
-  expect(current?.metrics).toEqual({ loss: 0.5 })
-  expect(current?.metricError).toBeCloseTo((3 * 2) / getNominalHeldOut(ROWS_GUARANTEE) / Math.SQRT2, 9)
+describe('a plan with minRows', () => {
+  const training = protectedTraining({ guarantee: MIN_ROWS_GUARANTEE })
+  const FAILURE = {
+    failureReason: 'PrivacyConflict',
+    failureMessage: expect.stringContaining('rows.minRows is 400') as unknown,
+  }
+
+  /** No hub of this release runs such a plan, so it replaces the stored plan of a campaign that has run. */
+  async function restartWithMinRows(fleet: ProtectedFleet): Promise<ProtectedFleet> {
+    const file = join(scenario.test.directory, 'campaigns', CAMPAIGN, 'plan.json')
+    await fleet.restart(async () => {
+      const plan = JSON.parse(await readFile(file, 'utf8')) as { training: object }
+      const { transfer } = training
+      await writeFile(file, JSON.stringify({ ...plan, training: { ...plan.training, transfer } }))
+    })
+    return new ProtectedFleet(scenario, { training })
+  }
+
+  async function expectNoWork(fleet: ProtectedFleet): Promise<void> {
+    expect(await fleet.pod('c').waitFor('idle')).toEqual({ reason: 'PrivacyConflict' })
+    expect(fleet.pod('c').assignments.map(({ kind }) => kind?.$case)).toEqual(['idle'])
+  }
+
+  it('opens no first round', async () => {
+    const fleet = await start({ training })
+    await fleet.plan()
+    await expectNoWork(fleet)
+    expect(await scenario.campaign()).toMatchObject({ ...FAILURE, current: undefined })
+  })
+
+  it('loads with an open round, hands out none of it, and can be ended', async () => {
+    const before = await start({ training: protectedTraining(ROWS) })
+    await before.plan()
+    await before.send('a', floats(0, 0, 0, 0))
+    const fleet = await restartWithMinRows(before)
+    await expectNoWork(fleet)
+    expect(await scenario.campaign()).toMatchObject({ ...FAILURE, current: { round: 1, received: 1 } })
+    await new ProtectedFleet(scenario, { training, round: undefined, finished: true }).plan()
+    await fleet.pod('c').waitFor('finished')
+  })
+
+  it('loads with a finished round, keeps its version, and opens no further round', async () => {
+    const before = await start({ training: protectedTraining(ROWS) })
+    await train(before)
+    await before.finish()
+    const version = await scenario.publish(1)
+    const fleet = await restartWithMinRows(before)
+    await fleet.plan({ round: 2 })
+    await expectNoWork(fleet)
+    expect((await scenario.campaign()).current).toMatchObject({ round: 1, phase: Phase.DONE })
+    expect(await scenario.publish(1)).toEqual(version)
+  })
 })
 
-it('with a sampling rate, the sums and counts of the nodes add up, also across a restart', async () => {
-  const fleet = await start({ training: protectedTraining({ guarantee: RATE_GUARANTEE }), bestBy: 'loss' })
+it('under Rows, the sums and counts of the nodes add up, also across a restart', async () => {
+  const fleet = await start({ training: protectedTraining(ROWS), bestBy: 'loss' })
   await train(fleet)
   await fleet.evaluate('a', { samples: 999, noisedMetric: { sum: 110, count: 205 } })
   await until(async () => (await scenario.campaign()).current?.evaluations === 1)

@@ -28,9 +28,9 @@ const NO_MODEL: Basis = { base: { digest: '', size: 0 }, state: {}, learningRate
 
 /** Returns undefined unless the plan asks for the next round or a newer attempt. */
 export function attemptToOpen(campaign: Campaign, openedMs: number): AttemptRecord | undefined {
-  const { plan, current } = campaign
+  const { plan, current, failure } = campaign
   const planned = plan.round
-  if (!planned || plan.finished) return undefined
+  if (!planned || plan.finished || failure) return undefined
   const basis = current?.number === planned.round ? getAttemptBasis(campaign) : getNextBasis(campaign)
   if (!basis) return undefined
   const { round, attempt, participants, minimumUpdates, deadlineSeconds, enoughUpdates, probing } = planned

@@ -113,9 +113,7 @@ const OwnFields = z.strictObject({
   stratified: z.literal(true).optional(),
   /** Makes a random split hold out whole groups. Pods of 0.3.0 and older reject this key. */
   splitsGroups: z.literal(true).optional(),
-  /** No line decides how another one is read. A pod takes this from its Rows guarantee. */
-  independentRows: z.literal(true).optional(),
-  /** See RowKeySettings. A pod takes this from a Rows guarantee with a sampling rate. */
+  /** See RowKeySettings. A pod takes this from its Rows guarantee. */
   protectedUnit: z.strictObject({ groupBy: z.array(ColumnName).readonly().optional() }).optional(),
   /** Builds each sample from several rows. Default: one row per sample. */
   window: z

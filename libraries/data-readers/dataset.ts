@@ -1,13 +1,14 @@
 // Reads the node's data set and validates it against the compiled model.
 import type { Samples, TrainingManifest } from '#training/index.ts'
 import { copyRows, type Labels, toSource } from '#training/runtime/sample-source.ts'
+import type { DataReport } from '#federation/wire/reports/data-report.ts'
 
 import { mismatchError } from './dataset-failure.ts'
 import { type SampleTable, type TableOptions, readTable } from './read.ts'
 import { type DatasetConfiguration, NO_LABEL_COLUMN } from './configuration.ts'
 import { noteLabelScale, noteUnusedWeights } from './label-notes.ts'
-import { assertUnitProtectable, mayShareRows } from './row-protection.ts'
-import { type LocalReport, toReportedNotes } from './table/notes.ts'
+import { assertUnitProtectable } from './row-protection.ts'
+import { getNoteTexts } from './table/notes.ts'
 import { listIndices, selectSamples } from './windows/select.ts'
 import { arrangeInputs, type FeatureTable, type InputView } from './named-inputs.ts'
 import { findFeatureProblem, findLabelProblem, formatShape } from './shapes.ts'
@@ -32,11 +33,6 @@ export interface Dataset extends SampleTable {
   readonly minCellCount?: number
   /** Whether a random split is stratified. */
   readonly stratified?: true
-  /** Whether a row of the files may be part of several samples. */
-  readonly sharesRows?: true
-  readonly ignoresLabels?: true
-  /** Whether the DeviceProfile allows samples with missing values to be skipped. */
-  readonly skipsMissing?: true
   readonly averagesLabels?: true
 }
 
@@ -55,9 +51,6 @@ export async function readDataset(
     ...table,
     ...(minCellCount && { minCellCount }),
     ...(stratified && { stratified }),
-    ...(mayShareRows(configuration) && { sharesRows: true as const }),
-    ...(options.ignoredLabels && { ignoresLabels: true as const }),
-    ...(options.columns && { skipsMissing: true as const }),
     ...(averagesLabels(configuration) && { averagesLabels: true as const }),
     grows,
     collected: options.collected,
@@ -95,8 +88,8 @@ function dropUnusedValues<Data extends SampleTable>(data: Data, { input, label }
   )
 }
 
-export function toDataReport({ rowsRead, rows, skipped = {}, notes = [] }: SampleTable): LocalReport {
-  return { rows: rowsRead, samples: rows, skipped, ...toReportedNotes(notes) }
+export function toDataReport({ rowsRead, rows, skipped = {}, notes = [] }: SampleTable): DataReport {
+  return { rows: rowsRead, samples: rows, skipped, notes: getNoteTexts(notes) }
 }
 
 /** Drops sensor samples with invalid labels, which users cannot fix. If all labels are invalid, drops nothing. */

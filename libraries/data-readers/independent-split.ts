@@ -1,9 +1,7 @@
-// The split under a Rows guarantee. With Random, adding a sample leaves all others on their side. With Tail, the number
-// of held-out samples is fixed, so a new held-out sample moves exactly one other to the training set. The accounting in
-// federation/privacy/mechanism.ts relies on both.
+// The split under a Rows guarantee. Adding a sample leaves all others on their side, on which the accounting in
+// federation/privacy/mechanism.ts relies.
 import { hash } from 'node:crypto'
 
-import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
 
 import type { SampleTable } from './read.ts'
@@ -18,30 +16,9 @@ export function hashNumbers(numbers: Float64Array): number {
   return Number(hash('sha256', numbers, 'buffer').readBigUInt64BE() >> 11n)
 }
 
-/** Splits by the samples' values, and for Tail by their times or else their order in the files. */
-export function splitTableIndependently(
-  table: SampleTable,
-  split: SplitOptions,
-  tailSize: number,
-): SplitIndices {
-  const { rows, spans } = table
-  if (split.kind === HoldoutSplit.RANDOM) return splitByDraw(numberCopies(hashSamples(table)), split)
-  if (!spans) return splitOffLast(sequentialIndices(rows), tailSize)
-  // The order of simultaneous samples must not depend on the other rows, as the order of their groups does.
-  const hashes = hashSamples(table)
-  const compare = (one: number, other: number): number =>
-    at(spans, 2 * one) - at(spans, 2 * other) || at(hashes, one) - at(hashes, other)
-  return splitOffLast(sequentialIndices(rows).sort(compare), tailSize)
-}
-
-/** Splits by the hashes of the files' contents, so that identical copies stay together. */
-export function splitFilesIndependently(
-  contents: Float64Array,
-  split: SplitOptions,
-  tailSize: number,
-): SplitIndices {
-  if (split.kind === HoldoutSplit.RANDOM) return splitByDraw(contents, split)
-  return splitOffLast(sortByValue(contents), tailSize)
+/** Splits by the samples' values. */
+export function splitTableIndependently(table: SampleTable, split: SplitOptions): SplitIndices {
+  return splitByDraw(numberCopies(hashSamples(table)), split)
 }
 
 /** A group's side depends only on its id and the seed. `protectedGroups` numbers the groups from 0. */
@@ -84,17 +61,13 @@ function numberCopies(hashes: Float64Array): Float64Array {
   return numbered
 }
 
-function splitByDraw(keys: Float64Array, { seed, fraction }: SplitOptions): SplitIndices {
+/** A sample's side depends only on its key and the seed, so samples with equal keys stay together. */
+export function splitByDraw(keys: Float64Array, { seed, fraction }: SplitOptions): SplitIndices {
   const draws = keys.map((key) => hashNumbers(Float64Array.of(seed, key)) / HASH_RANGE)
   return {
     training: listIndices(keys.length, (sample) => at(draws, sample) >= fraction),
     heldOut: listIndices(keys.length, (sample) => at(draws, sample) < fraction),
   }
-}
-
-function splitOffLast(order: Uint32Array, heldOut: number): SplitIndices {
-  const border = Math.max(0, order.length - heldOut)
-  return { training: order.subarray(0, border).sort(), heldOut: order.subarray(border).sort() }
 }
 
 function sortByValue(values: Float64Array): Uint32Array {

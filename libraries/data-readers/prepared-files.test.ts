@@ -252,15 +252,15 @@ describe('a Rows guarantee', () => {
   const divide = async (settings: object) => {
     const { data } = await readSamples(csv(`t,a,y ${repeat(20, (t) => `${t},${t},1`)}`), {
       time,
-      independentRows: true,
+      protectedUnit: {},
       ...settings,
     })
-    return divideTable(data, MANIFEST, { ...TAIL, protectsRows: true })
+    return divideTable(data, MANIFEST, { ...TAIL, protectedUnit: {} })
   }
   it('allows rules for single rows', async () => {
     expect((await divide({ columns: [{ name: 'a', validRange: { maximum: 9 } }] })).source.count).toBe(10)
   })
   it.each([{ stepSeconds: 2 }, { columns: hold(5) }])('rejects %j', async (settings) => {
-    await expect(divide(settings)).rejects.toThrow('a Rows guarantee cannot cover')
+    await expect(divide(settings)).rejects.toThrow('link its rows')
   })
 })

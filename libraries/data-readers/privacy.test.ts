@@ -107,7 +107,6 @@ const settings = fc.record(
     fillSteps: fc.boolean(),
     sheet: fc.constant('Data'),
     grows: fc.boolean(),
-    independentRows: fc.boolean(),
     protectedUnit: fc.constant({}),
     keepsInvalidCells: fc.boolean(),
     calendar: fc.constant({ hour: 'hour' }),

@@ -80,12 +80,9 @@ export interface SampleTable extends SampleRows {
 export async function readTable(
   path: string,
   labelColumns: readonly string[],
-  given: TableOptions,
+  options: TableOptions,
 ): Promise<SampleTable> {
-  assertUnitProtectable(given)
-  // Thinned rows depend on each other anyway, and thinning needs their groups and corrected times.
-  const isThinned = given.window?.everySeconds !== undefined && !given.protectedUnit
-  const options = isThinned ? { ...given, independentRows: undefined } : given
+  assertUnitProtectable(options)
   if (!options.unlabeled) return await readSamples(path, labelColumns, options)
   const noLabels = { labelsFrom: undefined, ahead: undefined, steps: undefined }
   return await readSamples(path, [], { ...options, ...noLabels, unusedColumns: labelColumns })

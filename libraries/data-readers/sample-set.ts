@@ -3,12 +3,12 @@ import type { People } from '#federation/statistics/people.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 import type { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import type { Skipped } from '#federation/wire/reports/skipped.ts'
+import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import type { TrainingManifest } from '#training/index.ts'
 import { type SampleSource, selectRows, selectSource } from '#training/runtime/sample-source.ts'
 
 import type { LastRows } from './read.ts'
-import type { RowsOptions } from './row-protection.ts'
-import type { LocalReport } from './table/notes.ts'
+import type { RowsSettings } from './row-protection.ts'
 import { pickRows } from './windows/select.ts'
 
 /** Identifies a data set and how far it was read, so that the same samples can be read again. */
@@ -17,7 +17,7 @@ export interface Extent {
   readonly ends?: LastRows | undefined
 }
 
-export interface SplitOptions extends RowsOptions {
+export interface SplitOptions extends RowsSettings {
   /** The share of samples to hold out. 1 holds out all of them. */
   readonly fraction: number
   readonly kind: HoldoutSplit
@@ -69,8 +69,6 @@ export interface Division extends SplitIndices {
   readonly source: LabeledSource
   /** Digest of the input's layout, such as the column names. The hub compares it between nodes. */
   readonly columns: string
-  /** The number of training samples that the fraction leaves, whatever was drawn. Default: that of `training`. */
-  readonly countForMinRows?: number
   readonly identity?: SampleIdentity
 }
 
@@ -105,7 +103,7 @@ export interface SampleSet {
   /** Summarizes the training samples before the model is compiled. */
   summarize: (split: SplitOptions, request: SurveyRequest) => Summary | Promise<Summary>
   /** The counts and notes so far. Called after `divide`, even if it failed, and after each training and evaluation. */
-  getReport: () => LocalReport
+  getReport: () => DataReport
   /** Releases files and caches. Called before the data set is read again. */
   close?: () => void | Promise<void>
 }

@@ -12,7 +12,7 @@ import { noteDividedGroups } from './groups.ts'
 import { splitGroupsIndependently, splitTableIndependently } from './independent-split.ts'
 import { hasClassLabels, noteUnevenSplit } from './label-notes.ts'
 import type { SampleTable } from './read.ts'
-import { assertNoRowsChosen, assertReadFor, assertRowsProtectable } from './row-protection.ts'
+import { assertReadFor } from './row-protection.ts'
 import { hashSamples } from './sample-hashes.ts'
 import type { Division, LabeledSource, SampleSet, SplitIndices, SplitOptions } from './sample-set.ts'
 import { countHeldOut, isShuffled, notClassesError, type Split, splitIndices } from './split.ts'
@@ -57,7 +57,7 @@ export function divideTable(
   options: SplitOptions,
 ): Division & { readonly notes: readonly string[] } {
   const { grows, spans } = data
-  checkProtection(data, options)
+  if (options.protectedUnit) assertReadFor(options.protectedUnit, data)
   const split = toSplit(data, options)
   if (split.fraction < 1) checkSplit(data, manifest, split.kind)
   checkAggregate(data, manifest)
@@ -83,14 +83,6 @@ export function divideTable(
       ...noteHeldLabels(data, split, indices),
       ...noteLateLabels(data.labelRows, indices),
     ],
-  }
-}
-
-function checkProtection(data: Dataset, { protectsRows, protectedUnit }: SplitOptions): void {
-  if (protectedUnit) assertReadFor(protectedUnit, data)
-  else if (protectsRows) {
-    assertRowsProtectable(data)
-    assertNoRowsChosen({ ...data.skipped, ...(data.skipsMissing && { missingValue: 0, noLabel: 0 }) })
   }
 }
 
@@ -125,11 +117,8 @@ function splitTable(
   source: LabeledSource,
   split: Split,
 ): Omit<Division, 'source' | 'columns'> & Pick<LabeledSource, 'protectedGroups'> {
-  if (!split.independent) return splitIndices(source, split, data.path)
-  if (split.groups) return splitGroupsIndependently(split.groups, split)
-  if (data.protectedUnit) return splitTableIndependently(data, split, 0)
-  const countForMinRows = data.rows - countHeldOut(data.rows, split.fraction)
-  return { ...splitTableIndependently(data, split, split.independent.tailSize), countForMinRows }
+  if (!split.protectedUnit) return splitIndices(source, split, data.path)
+  return split.groups ? splitGroupsIndependently(split.groups, split) : splitTableIndependently(data, split)
 }
 
 function toSplit(data: Dataset, options: SplitOptions): Split {

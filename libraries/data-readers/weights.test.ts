@@ -83,10 +83,10 @@ describe('the weight column of a table', () => {
   })
 
   it('lets no row move the weight of an otherwise equal row under a Rows guarantee', async () => {
-    const split = { ...TAIL, kind: HoldoutSplit.RANDOM, protectsRows: true, independent: { tailSize: 0 } }
+    const split = { ...TAIL, kind: HoldoutSplit.RANDOM, protectedUnit: {} }
     const listHeldOut = async (first: number) => {
       const rows = Array.from({ length: 30 - first }, (_, row) => `1,${first + row},1\n`)
-      const set = toSampleSet(await read(`x,w,y\n${rows.join('')}`))
+      const set = toSampleSet(await read(`x,w,y\n${rows.join('')}`, { protectedUnit: {} }))
       const division = await set.divide(aManifest({ input: [1], label: [1] }), split)
       return [...(applySplit(division.source, division).heldOut.weights ?? [])].filter((weight) => weight > 1)
     }

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { WITH_MIN_ROWS } from '#crds/testing/invalid-privacy.ts'
 import { minimalModel, minimalRound } from '#crds/testing/manifests.ts'
 import { ModelState, ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { DriftState } from '#federation/wire/generated/tributary.ts'
@@ -67,6 +68,19 @@ describe('scheduled retraining', () => {
     const campaigns = [campaign('digits'), withTask('check', 'Evaluation'), withTask('count', 'Statistics')]
     const { actions } = decide(anObservation(LATE, { campaigns, status: SCHEDULED }))
     expect(createdCampaigns(actions)).toHaveLength(1)
+  })
+
+  it('creates no copy of a campaign with minRows, and says why', () => {
+    const campaigns = [campaign('digits', { spec: aCampaign(WITH_MIN_ROWS).spec })]
+    const { actions, status } = decide(anObservation(LATE, { campaigns, status: SCHEDULED }))
+    expect(createdCampaigns(actions)).toEqual([])
+    expect(status?.conditions?.find(({ type }) => type === 'RetrainingReady')).toMatchObject({
+      status: 'False',
+      reason: 'PrivacyConflict',
+      message: expect.stringMatching(
+        /"digits" would fail: .*minRows is 2000.*samplingRate.*federatedRoundRef$/,
+      ) as unknown,
+    })
   })
 
   it('waits for the next scheduled time, regardless of how old the model is', () => {

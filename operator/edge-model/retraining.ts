@@ -4,6 +4,7 @@ import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { RetrainingStatus } from '#crds/edge-model/retraining.ts'
 import { publishesModel, getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { modelProblem } from '#crds/problems/problems.ts'
+import { findMinRowsInSpec } from '#federation/privacy/min-rows.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
 import { formatTimestamp } from '../runtime/conditions.ts'
 import { validateCronRule, nextRunAfter } from '#util/cron/cron.ts'
@@ -92,6 +93,8 @@ function evaluateReadiness(spec: Spec, original: CampaignView | undefined, model
   const trained = original.spec.modelRef.name
   if (trained !== model)
     return notReady('CampaignOfOtherModel', `FederatedRound "${name}" trains the EdgeModel "${trained}"`)
+  const conflict = findMinRowsInSpec(original.spec)
+  if (conflict !== undefined) return { status: 'False', ...modelProblem('PrivacyConflict', name, conflict) }
   const rule = toCronRule(spec)
   const problem =
     rule &&

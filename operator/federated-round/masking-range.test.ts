@@ -14,20 +14,16 @@ it.each([
   { largest: 1000, maxChange: 21 },
   { largest: 1000, optimizer: { type: 'Adam' } },
   { largest: 1000, aggregation: CLIPPING },
-  { largest: 1000, rows: { minRows: 400 } },
-])(
-  'checks the range for %j',
-  ({ largest, optimizer = SGD, maxChange, aggregation, rows, want = /^none$/ }) => {
-    const claim = { type: 'Rows', epsilon: 8, delta: 1e-5, maxRounds: 1 }
-    const { spec } = minimalRound({
-      aggregation,
-      evaluation: { split: 'Random' },
-      training: { optimizer, batchSize: 100 },
-      privacy: {
-        guarantee: { ...claim, rows: rows ?? { samplingRate: 0.25 } },
-        secureAggregation: { maxChange },
-      },
-    })
-    expect(checkMaskingRange(FederatedRoundSpec.parse(spec), largest) ?? 'none').toMatch(want)
-  },
-)
+])('checks the range for %j', ({ largest, optimizer = SGD, maxChange, aggregation, want = /^none$/ }) => {
+  const claim = { type: 'Rows', epsilon: 8, delta: 1e-5, maxRounds: 1 }
+  const { spec } = minimalRound({
+    aggregation,
+    evaluation: { split: 'Random' },
+    training: { optimizer, batchSize: 100 },
+    privacy: {
+      guarantee: { ...claim, rows: { samplingRate: 0.25 } },
+      secureAggregation: { maxChange },
+    },
+  })
+  expect(checkMaskingRange(FederatedRoundSpec.parse(spec), largest) ?? 'none').toMatch(want)
+})

@@ -19,16 +19,16 @@ export function findModelConflict(
   { data = {}, survey }: Pick<ModelView, 'data' | 'survey'>,
 ): string | undefined {
   if (!spec.privacy || !getCampaignType(spec).usesReaders) return undefined
-  const problem =
-    checkSurvey(survey) ?? checkAnomalies(data) ?? (hasRows(spec) ? checkRows(spec, data) : undefined)
+  const unit = getProtectedUnit(spec)
+  const problem = checkSurvey(survey) ?? checkAnomalies(data) ?? (unit && checkRows(unit, data))
   return problem && `EdgeModel ${spec.modelRef?.name ?? ''} ${problem}`
 }
 
 export function findDatasetConflict(spec: FederatedRoundSpec, dataset: FileDataset): string | undefined {
-  if (!hasRows(spec)) return undefined
+  const unit = getProtectedUnit(spec)
+  if (!unit) return undefined
   if (dataset.reread !== 'EachRound') {
-    const unit = getSampledUnit(spec)
-    const conflict = unit && findUnitConflict(unit, dataset)
+    const conflict = findUnitConflict(unit, dataset)
     return conflict && `data set ${dataset.name} ${conflict}`
   }
   const remedy = dataset.collected ? 'export the readings to a file' : 'remove reread'
@@ -48,23 +48,16 @@ export function findSettingsConflict({ campaign: { spec }, hub }: Observation): 
   return 'an operator of another release started this campaign without the clipping and privacy settings of its spec, so its rounds and versions do not have them: recreate the FederatedRound'
 }
 
-const hasRows = ({ privacy }: FederatedRoundSpec): boolean => privacy?.guarantee?.type === 'Rows'
+const getProtectedUnit = ({ privacy }: FederatedRoundSpec): ProtectedUnit | undefined =>
+  privacy?.guarantee?.rows
 
-function getSampledUnit({ privacy }: FederatedRoundSpec): ProtectedUnit | undefined {
-  const rows = privacy?.guarantee?.rows
-  return rows?.samplingRate === undefined ? undefined : rows
-}
-
-/** With a sampling rate, no number of rows is assumed, so the model may ignore some. */
-function checkRows(spec: FederatedRoundSpec, data: NonNullable<ModelView['data']>): string | undefined {
-  const unit = getSampledUnit(spec)
-  if (!unit) return checkSharedRows(data) ?? checkIgnored(data)
+function checkRows(unit: ProtectedUnit, data: NonNullable<ModelView['data']>): string | undefined {
   if (data.later)
     return 'has outputs[0].later, which guarantee type Rows does not cover: store each label with its sample, or use type Nodes'
   if (unit.groupBy) return undefined
   if (data.window?.everySeconds)
     return `has inputs[].window.everySeconds, with which one row decides whether the next is used: ${PROTECT_GROUPS}, or create an EdgeModel without window`
-  return checkSharedRows(data, `${PROTECT_GROUPS}, `)
+  return checkSharedRows(data)
 }
 
 function checkSurvey(survey: ModelView['survey']): string | undefined {
@@ -82,26 +75,15 @@ function checkAnomalies({ unlabeled }: NonNullable<ModelView['data']>): string |
     : undefined
 }
 
-function checkIgnored({ ignoredLabels }: NonNullable<ModelView['data']>): string | undefined {
-  return (
-    ignoredLabels &&
-    'has outputs[0].ignore, but with guarantee type Rows the model may not choose which rows count: remove such rows from the data and create an EdgeModel without ignore, or use type Nodes'
-  )
-}
-
-function checkSharedRows(
-  { window, inputs, ahead, later }: NonNullable<ModelView['data']>,
-  firstRemedy = '',
-): string | undefined {
+function checkSharedRows({ window, inputs, ahead }: NonNullable<ModelView['data']>): string | undefined {
   const longest = inputs?.findIndex((input) => input.window?.rows === window?.rows) ?? 0
   const fields = {
     [`inputs[${longest}].window`]: (window?.rows ?? 1) > 1,
     'outputs[0].ahead': ahead,
-    'outputs[0].later': later,
   }
   const [field] = Object.entries(fields).find(([, value]) => value) ?? []
   return (
     field &&
-    `has ${field}, so a row can be part of several samples, but guarantee type Rows protects one sample: ${firstRemedy}store each sample as one row, or use type Nodes`
+    `has ${field}, so a row can be part of several samples, but guarantee type Rows protects one sample: ${PROTECT_GROUPS}, store each sample as one row, or use type Nodes`
   )
 }

@@ -1,12 +1,9 @@
 // Warns about privacy settings that make a campaign useless, or hide less than they seem to. `check` and `plan` use this too. Pure.
-import type { FileDataset } from '#crds/device-profile/readings.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getBestMetric, getDeclaredMetrics, listDeclaredMetrics } from '#crds/federated-round/spec-access.ts'
 import { getSampling } from '#federation/privacy/settings.ts'
 import { findUnreachableEpsilon, resolveProtection } from '#federation/privacy/settings-from-spec.ts'
-import { UNCOVERED, maySkipRows } from '#federation/privacy/uncovered.ts'
 import { listLosses } from '#training/configuration.ts'
-import type { ModelView } from './types.ts'
 
 /** The norm of the noise in the mean, in clipping norms, above which softmax regression loses over 7 points. */
 const MAX_NOISE_RATIO = 5
@@ -45,22 +42,19 @@ export function checkRowsNoise(
   units?: number,
 ): string | undefined {
   const guarantee = findUnreachableEpsilon(spec) ? undefined : resolveProtection(spec)?.guarantee
-  if (guarantee?.type !== 'Rows') return undefined
-  const { noiseMultiplier, batchSize, holdoutFraction, maxRounds, minRows, groupBy } = guarantee
+  if (guarantee?.type !== 'Rows' || guarantee.samplingRate === undefined) return undefined
+  const { noiseMultiplier, batchSize, holdoutFraction, maxRounds, groupBy } = guarantee
   const { samplingRate, stepsPerRound } = getSampling(guarantee)
-  const isCounted = minRows === undefined && units !== undefined
+  const isCounted = units !== undefined
   const batch = isCounted ? samplingRate * (1 - holdoutFraction) * units : batchSize
   // No round is merged with fewer updates, however few nodes have joined so far.
   const nodes = Math.max(updates, spec.completion.minUpdates)
   const steps = (spec.rounds ?? maxRounds) * stepsPerRound
   const limit = Math.floor(nodes * steps * ((MAX_ROWS_NOISE * batch) / noiseMultiplier) ** 2)
   if (parameters <= limit) return undefined
-  const size = `${minRows ?? Math.round(batch / samplingRate)} training ${groupBy ? 'groups' : 'rows'}`
-  const [source, remedy] =
-    minRows === undefined
-      ? [isCounted ? 'on average' : 'batchSize / samplingRate', 'add nodes or data']
-      : ['minRows', 'replace minRows by samplingRate so that large nodes count']
-  return `the noise will drown learning: the model has ${parameters} trained parameters, and this guarantee suits ${limit === 0 ? 'none' : `about ${Number(limit.toPrecision(2))}`} with ${nodes === 1 ? 'one node' : `${nodes} nodes`} of ${size} (${source}); use a smaller model or fewer columns, or freeze layers; otherwise ${remedy}, or raise epsilon`
+  const size = `${Math.round(batch / samplingRate)} training ${groupBy ? 'groups' : 'rows'}`
+  const source = isCounted ? 'on average' : 'batchSize / samplingRate'
+  return `the noise will drown learning: the model has ${parameters} trained parameters, and this guarantee suits ${limit === 0 ? 'none' : `about ${Number(limit.toPrecision(2))}`} with ${nodes === 1 ? 'one node' : `${nodes} nodes`} of ${size} (${source}); use a smaller model or fewer columns, or freeze layers; otherwise add nodes or data, or raise epsilon`
 }
 
 /** @param parameters the number of trained values */
@@ -89,20 +83,6 @@ export function checkReleasedMetric(spec: FederatedRoundSpec): string | undefine
   return metric === 'accuracy' && listLosses('Numbers').some((each) => each === loss)
     ? `${start}, which does not apply to loss ${loss}: set privacy.guarantee.maxMetric to release the loss`
     : undefined
-}
-
-/** Finds the settings that choose rows by their position. */
-export function checkRowsCovered(
-  { privacy, dataset }: FederatedRoundSpec,
-  { window }: ModelView['data'] = {},
-  datasets: readonly Pick<FileDataset, 'name' | 'csv'>[] = [],
-): string | undefined {
-  // With a sampling rate, these settings are conflicts, or stay within a protected group.
-  if (privacy?.guarantee?.rows?.minRows === undefined) return undefined
-  // A listed line can follow a row only if a line other than the header is unlisted above it.
-  const maySkipLate = datasets.some(({ name, csv }) => name === dataset && maySkipRows(csv))
-  const gaps = [window?.everySeconds && UNCOVERED.everySeconds, maySkipLate && UNCOVERED.skipLines]
-  return gaps.filter(Boolean).join('. ') || undefined
 }
 
 /**

@@ -11,7 +11,6 @@ import { parseTraining, parseTransfer, validateCampaignPlan } from '#federation/
 import { readProtection } from '#federation/privacy/settings.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { CampaignPlan, CampaignState, RoundState } from '#federation/wire/generated/tributary.ts'
-import { inferRevision } from '../privacy-budget/mechanism.ts'
 import {
   aCampaign,
   aHubState,
@@ -91,40 +90,16 @@ describe('plan and pods', () => {
     ],
     [
       Rows,
-      '{"clipping":{"type":"Adaptive","initialNorm":0.1,"quantile":0.5},"guarantee":{"type":"Rows","dataset":"digits","epsilon":8,"delta":0.000001,"maxRounds":20,"metric":{"name":"accuracy","maximum":1},"noiseMultiplier":0.78125,"metricNoiseMultiplier":3.109375,"maximumNorm":1,"minRows":2000,"batchSize":32,"epochs":1,"holdoutFraction":0.2,"split":"Tail","seed":0}}',
+      '{"clipping":{"type":"Adaptive","initialNorm":0.1,"quantile":0.5},"guarantee":{"type":"Rows","dataset":"digits","epsilon":8,"delta":0.000001,"maxRounds":20,"metric":{"name":"accuracy","maximum":1},"noiseMultiplier":0.78125,"metricNoiseMultiplier":3.109375,"maximumNorm":1,"samplingRate":0.016,"batchSize":32,"epochs":1,"holdoutFraction":0.2,"split":"Random","seed":0,"independentRows":true}}',
     ],
   ])('keep their settings in every release', (spec, text) => {
-    const observed = observe(spec, { revision: 0, protection: text })
+    const observed = observe(spec, { protection: text })
     expect(getPodArgs(observed)[2]).toBe(text)
     expect(parseTransfer(validateCampaignPlan(buildPlan(observed)).training).protection).toEqual(
       JSON.parse(text),
     )
     expect(findCondition(decide(observed), 'Failed')?.status).not.toBe('True')
   })
-
-  it.each([
-    { split: 'Tail', noiseMultiplier: 0.8125, metricNoiseMultiplier: 6.140625 },
-    { split: 'Random', noiseMultiplier: 0.78125, metricNoiseMultiplier: 3.109375 },
-  ])('have independent rows and pay for a $split split in a new campaign', (want) => {
-    const [, , json = ''] = getPodArgs(
-      observe({ ...Rows, evaluation: { split: want.split } }, { known: false }),
-    )
-    expect(readProtection(json).guarantee).toMatchObject({ ...want, independentRows: true })
-  })
-
-  it('are withheld from a hub of 0.3.0, unless it has started the Rows campaign', () => {
-    const decision = decide(observe(Rows, { revision: undefined, known: false }))
-    expect([decision.actions, findCondition(decision, 'Progressing')?.reason]).toEqual([[], 'HubOutdated'])
-    expect(listKinds(decide(observe(Rows, { revision: undefined })))).toContain('applyCampaign')
-  })
-
-  it.each([0, 1])(
-    'are charged with the noise of revision %i by a budget that is created later',
-    (revision) => {
-      const { status } = decide(observe(Rows, { revision, current: aRoundState({ round: 2 }) }))
-      expect(inferRevision(aCampaign(Rows, { status }))).toBe(revision)
-    },
-  )
 
   it('keep their settings after a restore and after edits of mutable fields', () => {
     const edited = { ...Rows, rounds: 20, until: { metric: 'accuracy', atLeast: 0.9 } }
@@ -197,7 +172,6 @@ describe('PrivacyConflict', () => {
     [Rows, withSecond({ columns, window: { rows: 4, order: 'RowsFirst' } }), 'has inputs[1].window'],
     [Nodes, withSecond({ columns: [{ name: 'a', missing: { type: 'Mean' } }] }), 'fixed scales'],
     [Rows, { inputs: [{ columns }], outputs: [{ column: 'a', ahead: 1 }] }, 'several samples'],
-    [Rows, { outputs: [{ column: 'b', ignore: [1003] }] }, 'without ignore'],
     [withGuarantee({ epsilon: 0.0001 }), {}, 'no amount of noise'],
   ])('fails a campaign before it starts (%#)', (spec, model, words) => {
     const decision = decide(observe(spec, { known: false }, withModel(model)))
@@ -331,33 +305,8 @@ describe('warnings', () => {
   })
 
   it.each([
-    [Rows, /does not cover inputs\[\].window.everySeconds/],
-    [Nodes, /^$/],
-  ])('say when rows are thinned, and let the campaign start (%#)', (spec, message) => {
-    const observed = observe(spec, { known: false })
-    const data = { labelColumns: [], window: { rows: 1, order: 'RowsFirst', everySeconds: 2 } as const }
-    const decision = decide({ ...observed, model: observed.model && { ...observed.model, data } })
-    expect(findCondition(decision, 'GuaranteeApplies')?.message ?? '').toMatch(message)
-    expect(listKinds(decision)).toContain('applyCampaign')
-  })
-
-  it('say when lines are skipped by their number', () => {
-    const observed = observe(Rows)
-    const profiles = observed.profiles.map((profile) => {
-      const datasets = profile.spec.datasets.map((each) => ({ ...each, csv: { skipLines: [5] } }))
-      return { ...profile, spec: { ...profile.spec, datasets } }
-    })
-    expect(findCondition(decide({ ...observed, profiles }), 'GuaranteeApplies')).toMatchObject({
-      status: 'False',
-      reason: 'RowsNotIndependent',
-      message: expect.stringContaining('csv.skipLines') as unknown,
-    })
-  })
-
-  it.each([
     [Nodes, undefined, /need at least 2\d updates per round with this guarantee, and a round has 5;/],
     [Nodes, 100, /^$/],
-    [Rows, undefined, /^$/],
     [{ ...withSamplingRate(), training: { batchSize: 300 } }, undefined, /^$/],
     [
       withSamplingRate({ groupBy: ['id'] }),

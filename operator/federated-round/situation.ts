@@ -31,6 +31,7 @@ import { adviseOnDivergence } from './status/remedies.ts'
 import { listPlannedFields } from './planner/facts.ts'
 import { isHubTooOld, listUnsupported } from './hub-support.ts'
 import { findModelConflict, findSettingsConflict } from './privacy-conflicts.ts'
+import { checkMinRows } from './min-rows.ts'
 import { planNextRound } from './next-round.ts'
 import { awaitsSizes } from './planner/round-cost.ts'
 import { findShortage } from './planner/shortage.ts'
@@ -60,6 +61,7 @@ const CHECKS: Check[] = [
   checkCompletedBeforeRestore,
   checkActiveDeadline,
   checkHubUnreachable,
+  checkMinRows,
   checkProtection,
   checkHubDataLost,
   checkSuspendedBeforeStart,

@@ -1,18 +1,19 @@
 import { describe, expect, it } from 'vitest'
 import { PURPOSE_ANNOTATION, RETRAINS_ANNOTATION } from '#crds/common/names.ts'
+import { PROTECTIONS, WITH_MIN_ROWS } from '#crds/testing/invalid-privacy.ts'
 import { aCampaign, aProfile } from '../testing/builders.ts'
 import type { SiteResource } from '../runtime/custom-resources.ts'
 import { listAssignments } from './assignments.ts'
 
 const { namespace, name, uid, spec } = aCampaign()
 
-function assign(annotations: Record<string, string>) {
+function assign(annotations: Record<string, string>, campaign = spec) {
   const profile = {
     metadata: { namespace, name: 'gateway' },
     spec: { ...aProfile().spec, includeSites: true },
   }
   const sources = {
-    campaigns: { list: () => [{ metadata: { namespace, name, uid, annotations }, spec }] },
+    campaigns: { list: () => [{ metadata: { namespace, name, uid, annotations }, spec: campaign }] },
     models: { get: () => ({ metadata: { namespace, name, uid: 'm' }, spec: {} }), list: () => [] },
     profiles: { get: () => profile },
   } as unknown as Parameters<typeof listAssignments>[0]
@@ -27,6 +28,11 @@ it('marks a retraining outside of its terms', () => {
   expect(original).toHaveProperty('terms')
   expect(original).not.toHaveProperty('retrains')
   expect(assign({ [RETRAINS_ANNOTATION]: 'true' })).toEqual([{ ...original, retrains: true }])
+})
+
+it('assigns no campaign with minRows, which a site of the previous release would train', () => {
+  expect(assign({}, aCampaign(PROTECTIONS.Rows).spec)).toHaveLength(1)
+  expect(assign({}, aCampaign(WITH_MIN_ROWS).spec)).toEqual([])
 })
 
 it('carries a bounded purpose outside of the terms', () => {

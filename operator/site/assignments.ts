@@ -9,6 +9,7 @@ import {
 } from '#crds/federated-round/spec-access.ts'
 import { isWeightsOnly } from '#federation/artifact/model-format.ts'
 import { qualifiedName } from '#federation/model-name.ts'
+import { findMinRowsInSpec } from '#federation/privacy/min-rows.ts'
 import { findUnreachableEpsilon } from '#federation/privacy/settings-from-spec.ts'
 import {
   MAX_SITE_MESSAGE,
@@ -105,7 +106,8 @@ function assign(
 const getWantedVersion = ({ task }: FederatedRound['spec']): number => task?.evaluation?.version ?? 0
 
 function canBePlanned({ campaign: { spec }, model }: PlanSubject): boolean {
-  return (model !== undefined || !spec.modelRef) && findUnreachableEpsilon(spec) === undefined
+  const obstacle = findMinRowsInSpec(spec) ?? findUnreachableEpsilon(spec)
+  return (model !== undefined || !spec.modelRef) && obstacle === undefined
 }
 
 function buildTerms(

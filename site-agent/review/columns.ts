@@ -49,7 +49,6 @@ const USES: Uses = {
   groupsFiles: none,
   ignoredLabels: none,
   image: none,
-  independentRows: none,
   inferableColumns: none,
   labelClasses: none,
   labelLimits: none,

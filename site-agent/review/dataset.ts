@@ -136,7 +136,7 @@ function limitReading(policy: DatasetPolicy, { dataset, data, trainer, rows }: R
     ...((columns ?? convert) && { inferableColumns: inferable }),
     // Omit `person` under a Rows guarantee, which already groups rows by person and turns the minimum counts off.
     ...(person && !rows && { person, ...('labels' in data && { groupBy: data['groupBy'] ?? person }) }),
-    // With a sampling rate, the noise protects even one chosen row, and this failure would reveal it.
-    ...('where' in data && { minFilteredRows: rows?.samplingRate ? undefined : policy.require.minCount }),
+    // Under a Rows guarantee, the noise protects even one chosen row, and this failure would reveal it.
+    ...('where' in data && { minFilteredRows: rows ? undefined : policy.require.minCount }),
   }
 }

@@ -5,7 +5,7 @@ import { type DatasetConfiguration, readDatasetConfiguration } from '#data-reade
 import { DatasetFailure, findAbsentColumn } from '#data-readers/dataset-failure.ts'
 import { readDataset } from '#data-readers/dataset.ts'
 import { isFileDataset, listFiles } from '#data-readers/folders/open.ts'
-import { getRowsOptions, getRowsSettings } from '#data-readers/row-protection.ts'
+import { getRowsSettings } from '#data-readers/row-protection.ts'
 import type { Division, LabeledSource } from '#data-readers/sample-set.ts'
 import { toSampleSet } from '#data-readers/table-set.ts'
 import { pickRows } from '#data-readers/windows/select.ts'
@@ -23,7 +23,7 @@ const ONLY_NOISE =
 export async function describeFit(request: FitRequest): Promise<string[]> {
   try {
     const { configuration, dir, rows } = request
-    const settings = { ...readDatasetConfiguration(configuration, dir), ...(rows && getRowsSettings(rows)) }
+    const settings = { ...readDatasetConfiguration(configuration, dir), ...getRowsSettings(rows) }
     const manifest = request.manifest === undefined ? undefined : await readManifest(request.manifest)
     if (!isFileDataset(settings)) return await describeTable(settings, manifest, request)
     const { count } = await listFiles(settings)
@@ -64,7 +64,7 @@ async function describeTable(
 ): Promise<string[]> {
   const read = await readDataset(settings)
   const data = toSampleSet(read)
-  const division = manifest && split && (await data.divide(manifest, { ...split, ...getRowsOptions(rows) }))
+  const division = manifest && split && (await data.divide(manifest, { ...split, ...getRowsSettings(rows) }))
   const { samples, skipped, notes } = data.getReport()
   const trains = division !== undefined && split?.fraction !== 1
   const { people, protectedGroups }: Partial<LabeledSource> = division?.source ?? { people: read.people }
@@ -75,7 +75,7 @@ async function describeTable(
     : `It has too few ${people ? 'people' : 'samples'}, because the campaign needs ${minimum}${trains ? ' to train on' : ''}`
   return [
     `${verdict}: ${samples} samples are usable${describeUnits(protectedGroups, people)}.`,
-    ...(!fits && rows?.samplingRate ? [ONLY_NOISE] : []),
+    ...(!fits && rows ? [ONLY_NOISE] : []),
     ...Object.entries(skipped).map(([reason, count]) => {
       const { unit, meaning } = SKIP_REASONS[reason as SkipReason]
       return `Skipped ${countOf(count, unit)}: ${meaning}.`
@@ -86,8 +86,8 @@ async function describeTable(
 
 const describeExceptions = (count: number): string => (count > 0 ? ', apart from what follows' : '')
 
-function countTrained({ source: { people }, training, countForMinRows = training.length }: Division): number {
-  return people ? new Set(pickRows(people, people.length, training)).size : countForMinRows
+function countTrained({ source: { people }, training }: Division): number {
+  return people ? new Set(pickRows(people, people.length, training)).size : training.length
 }
 
 function describeUnits(groups: Uint32Array | undefined, people: Float64Array | undefined): string {

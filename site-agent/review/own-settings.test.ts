@@ -6,7 +6,7 @@ import { readDatasetConfiguration } from '#data-readers/configuration.ts'
 import { readDataset } from '#data-readers/dataset.ts'
 import { toPolicy } from '../policy.ts'
 import { getSitePaths } from '../state.ts'
-import { GROUPS_SPEC, RATE_SPEC, ROWS_SPEC, anAssignment } from '../testing/assignments.ts'
+import { GROUPS_SPEC, MIN_ROWS_SPEC, ROWS_SPEC, anAssignment } from '../testing/assignments.ts'
 import { SiteAccount } from './account.ts'
 import { locateDataset } from './dataset.ts'
 import { getDecisionId } from './decisions.ts'
@@ -108,14 +108,14 @@ describe("the owner's settings", () => {
 describe('the protected unit', () => {
   it.each([
     [PATIENTS, {}, DATA, 'with rows.groupBy ["patient"]'],
-    [PATIENTS, RATE_SPEC, BY_PATIENT, 'with rows.groupBy ["patient"]'],
+    [PATIENTS, ROWS_SPEC, BY_PATIENT, 'with rows.groupBy ["patient"]'],
     [{ require: { groupBy: ['Patient'] } }, GROUPS_SPEC, BY_PATIENT, 'with rows.groupBy ["Patient"]'],
     [PATIENTS, GROUPS_SPEC, { groupBy: ['patient', 'visit'] }, "must equal the data set's groupBy"],
     [BUDGET, GROUPS_SPEC, BY_PATIENT, 'a guarantee for single rows'],
     [{ require: { maxEpsilon: 9 } }, GROUPS_SPEC, BY_PATIENT, 'a guarantee for single rows'],
     [{ require: { guarantee: 'Rows' } }, GROUPS_SPEC, BY_PATIENT, 'a guarantee for single rows'],
     [{ require: { groupBy: ['patient'], maxEpsilon: 2 } }, GROUPS_SPEC, BY_PATIENT, 'at most 2'],
-    [{}, RATE_SPEC, { window: { everySeconds: 9 } }, 'does not cover inputs[].window'],
+    [{}, ROWS_SPEC, { window: { everySeconds: 9 } }, 'does not cover inputs[].window'],
   ])('of %j refuses case %#', (rules, spec, data, message) => {
     expect(() => checkRules(policyOf(rules), propose(spec, data))).toThrow(message)
   })
@@ -123,7 +123,7 @@ describe('the protected unit', () => {
   it.each([
     [{ ...BUDGET, ...PATIENTS }, GROUPS_SPEC],
     [{ require: { guarantee: 'Any' } }, GROUPS_SPEC],
-    [{ ...BUDGET, require: { guarantee: 'Rows', maxEpsilon: 3, minCount: 50 } }, RATE_SPEC],
+    [{ ...BUDGET, require: { guarantee: 'Rows', maxEpsilon: 3, minCount: 50 } }, ROWS_SPEC],
   ])('of %j accepts case %#', (rules, spec) => {
     expect(checkRules(policyOf(rules), propose(spec, BY_PATIENT)).dataset.path).toBe(path)
   })
@@ -159,7 +159,7 @@ describe('the protected unit', () => {
       unit: getUnit(own, ['patient']),
     })
     const first = await SiteAccount.open(paths)
-    await first.reserve(propose(ROWS_SPEC, DATA, 'rows'))
+    await first.reserve(propose(MIN_ROWS_SPEC, DATA, 'rows'))
     expect(await getVersion()).toBe(1)
     first.check(ofGroups('groups'), rules)
     await first.reserve(ofGroups('groups'))
@@ -167,7 +167,7 @@ describe('the protected unit', () => {
 
     const account = await SiteAccount.open(paths)
     expect(() => account.check(ofGroups('more'), rules)).toThrow("the site's budget is 4")
-    expect(() => account.check(propose(RATE_SPEC, DATA, 'more'), rulesOf(BUDGET))).toThrow('budget is 4')
+    expect(() => account.check(propose(ROWS_SPEC, DATA, 'more'), rulesOf(BUDGET))).toThrow('budget is 4')
     expect(account.describe('visits', rules)).toMatch(
       /^epsilon (3|2\.9\d*) of 4 .* for each patient, .* also spent epsilon (3|2\.9\d*) for each row/,
     )

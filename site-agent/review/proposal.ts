@@ -111,8 +111,6 @@ function checkRows(guarantee: RowsGuarantee, { data }: Terms, { allows }: Campai
   // Rows are thinned within their group.
   if (window?.everySeconds && !guarantee.groupBy) throw new Refusal(UNCOVERED.everySeconds)
   if (maySkipRows(csv)) throw new Refusal(UNCOVERED.skipLines)
-  if (guarantee.independentRows && allows.rowsGuarantee) return guarantee
-  throw new Refusal(
-    'a Rows guarantee needs the built-in engine, and a campaign that was created after release 0.3.0',
-  )
+  if (allows.rowsGuarantee) return guarantee
+  throw new Refusal('a Rows guarantee needs the built-in engine')
 }

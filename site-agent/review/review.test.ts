@@ -10,7 +10,7 @@ import { getDecisionId } from './decisions.ts'
 import { readProposal } from './proposal.ts'
 import { checkRules } from './rules.ts'
 import { getSitePaths } from '../state.ts'
-import { ROWS_SPEC, anAssignment } from '../testing/assignments.ts'
+import { MIN_ROWS_SPEC, ROWS_SPEC, anAssignment } from '../testing/assignments.ts'
 import { AnsweredRounds } from '../work/rounds.ts'
 
 const MASKED = {
@@ -43,6 +43,7 @@ describe('a policy', () => {
     [{ require: { guarantee: 'Rows' } }, NODES, {}, 'of type Rows'],
     [{}, ROWS_SPEC, { data: { csv: { skipLines: [1, 7] } } }, 'does not cover csv.skipLines'],
     [{}, ROWS_SPEC, { data: { window: { everySeconds: 9 } } }, 'does not cover inputs[].window'],
+    [{}, MIN_ROWS_SPEC, {}, 'privacy.guarantee.rows.minRows is 100, but minRows is not supported'],
     [BUDGET, NODES, {}, 'of type Rows'],
     [{ require: { maxEpsilon: 2 } }, ROWS_SPEC, {}, 'an epsilon of at most 2'],
     [{ require: { minMembers: 4 } }, MASKED, {}, 'minMembers of at least 4'],

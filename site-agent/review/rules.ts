@@ -6,6 +6,7 @@ import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import { qualifiedName } from '#federation/model-name.ts'
 import { areSameColumns } from '#federation/privacy/unit.ts'
 import { DEFAULT_MIN_CELL_COUNT } from '#federation/statistics/suppress.ts'
+import { findMinRows } from '#federation/privacy/min-rows.ts'
 import {
   type Activity,
   type DatasetPolicy,
@@ -44,6 +45,8 @@ export function checkRules(
   policy: SitePolicy,
   proposal: Proposal,
 ): { dataset: DatasetPolicy; trainer: RegisteredTrainer | undefined } {
+  const unsupported = findMinRows(proposal.protection)
+  if (unsupported !== undefined) throw new Refusal(unsupported)
   const dataset = findDatasetPolicy(policy, proposal.dataset, proposal.activities)
   const trainer = proposal.trainer === undefined ? undefined : policy.trainers.get(proposal.trainer)
   if (proposal.trainer !== undefined && !trainer?.datasets.includes(proposal.dataset))

@@ -66,7 +66,7 @@ function toFitRequest({ proposal, dataset, files, model, trainer }: ReviewFacts)
     configuration: files.configuration,
     dir: files.dir,
     rows,
-    minimum: rows?.minRows ?? getOwnMinCount(dataset, proposal),
+    minimum: getOwnMinCount(dataset, proposal),
   }
   const manifest = model?.graphs['manifest']
   if (!manifest) return request
@@ -135,8 +135,7 @@ function describeNoise({ proposal: { rows, epsilon = 0 }, dataset }: ReviewFacts
     group &&
       !getProtectedColumns(dataset) &&
       'The center chose these groups. Check that they are people: someone in several groups is protected less.',
-    rows?.samplingRate !== undefined &&
-      "The approximate size of your data is not hidden: it shows in the update and in the round's duration.",
+    "The approximate size of your data is not hidden: it shows in the update and in the round's duration.",
     'The center also sees whether a round fails here. No noise hides that.',
   ]
 }

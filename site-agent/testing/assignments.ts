@@ -4,14 +4,12 @@ import { aCampaign } from '#operator/testing/builders.ts'
 import { NEWEST_REVISION } from '#federation/revision.ts'
 import type { SiteAssignment } from '#federation/sites/documents.ts'
 
-export const ROWS_SPEC = {
-  privacy: { guarantee: { type: 'Rows', epsilon: 3, delta: 1e-5, maxRounds: 2, rows: { minRows: 100 } } },
-}
 const withRows = (rows: object) => ({
   evaluation: { split: 'Random' },
-  privacy: { guarantee: { ...ROWS_SPEC.privacy.guarantee, rows } },
+  privacy: { guarantee: { type: 'Rows', epsilon: 3, delta: 1e-5, maxRounds: 2, rows } },
 })
-export const RATE_SPEC = withRows({ samplingRate: 0.5 })
+export const ROWS_SPEC = withRows({ samplingRate: 0.5 })
+export const MIN_ROWS_SPEC = withRows({ minRows: 100 })
 export const GROUPS_SPEC = withRows({ samplingRate: 0.5, groupBy: ['patient'] })
 export const VISITS_DATA = {
   featureColumns: ['age', 'dose'],

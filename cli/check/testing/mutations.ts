@@ -63,10 +63,10 @@ const edit =
     for (const path of names.map((name) => `data/${name}/rows.csv`))
       if (typeof files[path] === 'string') files[path] = files[path].replace(from, to)
   }
-const withRows = (minRows: number): Mutation =>
+const withRows = (rows: Spec): Mutation =>
   set('round', {
-    aggregation: { maxSamples: 100 },
-    privacy: { guarantee: { type: 'Rows', epsilon: 8, delta: 1e-5, maxRounds: 1, rows: { minRows } } },
+    evaluation: { split: 'Random' },
+    privacy: { guarantee: { type: 'Rows', epsilon: 8, delta: 1e-5, maxRounds: 1, rows } },
   })
 const STANDARD = withColumn({ scale: { type: 'Standard' } })
 const CLASSES = set('model', { outputs: [{ classes: ['0', '1'] }] })
@@ -87,7 +87,7 @@ export const HARMLESS = {
   'one node with a missing value': edit(['b'], /\n[^,]+/, '\n'),
   'a chosen output': all(TWO_OUTPUTS, set('training', { output: 'y' })),
   'a stratified split': set('round', { evaluation: { split: 'Stratified' } }),
-  'a guarantee': withRows(32),
+  'a guarantee': withRows({ samplingRate: 0.5 }),
   'an evaluation': set('round', { task: { type: 'Evaluation' }, rounds: undefined, training: undefined }),
   'a data set that grows': all(
     set('dataset', { reread: 'EachRound' }),
@@ -116,8 +116,8 @@ export const HARMFUL = {
   'class weights without classes': BALANCED,
   'a frozen parameter that does not exist': set('training', { frozenParameters: ['w9'] }),
   'a survey of too few samples': all(STANDARD, set('round', { survey: { minSamples: 100 } })),
-  'a survey under a guarantee': all(STANDARD, withRows(32)),
-  'too few rows for the guarantee': withRows(100),
+  'a survey under a guarantee': all(STANDARD, withRows({ samplingRate: 0.5 })),
+  'a guarantee with minRows': withRows({ minRows: 32 }),
   'a split without groups': set('round', { evaluation: { split: 'Groups' } }),
   'a random split of growing data': all(
     set('dataset', { reread: 'EachRound' }),

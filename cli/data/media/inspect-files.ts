@@ -7,7 +7,6 @@ import { FileSet } from '#data-readers/folders/file-set.ts'
 import { describeInput, describeMasks } from '#data-readers/folders/fit-model.ts'
 import { listFiles } from '#data-readers/folders/open.ts'
 import { SampleCodec } from '#data-readers/folders/sample-codec.ts'
-import { toSentReport } from '#data-readers/table/notes.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { getStoredBytes } from '#util/cache/record-cache.ts'
@@ -91,7 +90,7 @@ export async function inspectFiles(
     model: model?.metadata.name ?? null,
     ...EMPTY,
     ...tally.facts,
-    ...(set && toSentReport(set.getReport())),
+    ...set?.getReport(),
     ...found,
   })
   try {

@@ -75,7 +75,7 @@ export function getCandidates(
     // A pod takes these settings from its guarantee.
     {
       ...getCampaignDataConfig(folder, round),
-      ...(rows && getRowsSettings({ ...rows, independentRows: true })),
+      ...getRowsSettings(rows),
     },
   )
   return new Map(found.map((candidate) => [candidate.node.name, candidate]))

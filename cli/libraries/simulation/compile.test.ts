@@ -25,9 +25,9 @@ it('compiles a campaign with balanced class weights without running the survey',
 })
 
 it('compiles the baselines of a Rows campaign without DP-SGD', async () => {
-  const guarantee = { type: 'Rows', epsilon: 4, delta: 1e-5, maxRounds: 3, rows: { minRows: 100 } }
+  const guarantee = { type: 'Rows', epsilon: 4, delta: 1e-5, maxRounds: 3, rows: { samplingRate: 0.25 } }
   const { manifest } = await compileCampaign(
-    FederatedRoundSpec.parse(minimalRound({ privacy: { guarantee } }).spec),
+    FederatedRoundSpec.parse(minimalRound({ evaluation: { split: 'Random' }, privacy: { guarantee } }).spec),
     MODEL,
   )
   expect(manifest.privacy).toBeUndefined()

@@ -53,12 +53,12 @@ it('gives an evaluator no part of the split data, whether it is the test set or 
 it('scores the merged models of a masked campaign with a guarantee exactly', async () => {
   const privacy = {
     secureAggregation: { minMembers: 3 },
-    guarantee: { type: 'Rows', epsilon: 8, delta: 1e-5, maxRounds: 3, rows: { minRows: 16 } },
+    guarantee: { type: 'Rows', epsilon: 8, delta: 1e-5, maxRounds: 3, rows: { samplingRate: 0.5 } },
   }
   const fit = {
     privacy,
     participants: { profiles: ['gateway'] },
-    aggregation: { maxSamples: 100 },
+    evaluation: { split: 'Random' },
     completion: { minUpdates: 3 },
     evaluators: { ...evaluators, unprotected: true },
   }

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getCampaignType } from '#crds/federated-round/spec-access.ts'
+import { findMinRowsInSpec } from '#federation/privacy/min-rows.ts'
 import { readBounded } from '#util/files/bounded.ts'
 import { listDataDirs, readCampaignFolder } from '#local/folder/campaign-folder.ts'
 import { type Downloader, downloadModels } from '#local/folder/download-models.ts'
@@ -11,7 +12,7 @@ import { FLEET_FILE } from '#local/folder/manifests.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
 import { validateNotSuspended } from '#local/folder/references.ts'
 import { InvalidFolderError, SelectorConflictError } from '#local/folder/errors.ts'
-import { type Finding, inField } from '#local/folder/finding.ts'
+import { type Finding, inField, locate } from '#local/folder/finding.ts'
 import { validateCandidates } from './candidates.ts'
 import { listVirtualDevices } from './fleet-data.ts'
 import { MAX_FLEET_BYTES, readFleet } from './fleet/fleet.ts'
@@ -56,7 +57,9 @@ function findUnsupportedFeatures(round: Manifest<FederatedRoundSpec>): Finding[]
   const zones = 'Zones cannot be simulated; remove spec.hierarchy or run the campaign on a cluster'
   const version = 'a simulation has only version 1, the model file; remove the field or use `tributary run`'
   const trainer = `a ${type.trainer} trainer cannot be simulated; use \`tributary run --allow-trainer\``
+  const minRows = findMinRowsInSpec(spec)
   return [
+    ...(minRows === undefined ? [] : [locate(round, 'spec.privacy.guarantee.rows.minRows', minRows)]),
     ...(type.allows.simulation ? [] : [toError('spec.trainer.type', trainer)]),
     ...((spec.task?.evaluation?.version ?? 1) > 1 ? [toError('spec.task.evaluation.version', version)] : []),
     ...(spec.hierarchy.type === 'Zones' ? [toError('spec.hierarchy.type', zones)] : []),

@@ -15,7 +15,11 @@ import { THREAD_ENTRY } from './testing/entry.ts'
 const CLAIM = { epsilon: 8, delta: 1e-5, maxRounds: 3 }
 const CLIPPING = { clipping: { type: 'Fixed', fixed: { maximumNorm: 0.05 } } }
 const NODES = { rounds: 2, aggregation: CLIPPING, privacy: { guarantee: { type: 'Nodes', ...CLAIM } } }
-const ROWS = { rounds: 2, privacy: { guarantee: { type: 'Rows', ...CLAIM, rows: { minRows: 16 } } } }
+const ROWS = {
+  rounds: 2,
+  evaluation: { split: 'Random' },
+  privacy: { guarantee: { type: 'Rows', ...CLAIM, rows: { samplingRate: 0.5 } } },
+}
 const ALL = { participants: { profiles: ['gateway'] }, completion: { minUpdates: 3, deadlineSeconds: 300 } }
 const MASKED = { ...ALL, aggregation: { maxSamples: 100 }, privacy: { secureAggregation: { minMembers: 3 } } }
 
@@ -46,7 +50,10 @@ async function run(rounds: TestFolder['rounds'], fleet = '', threads = 1) {
 
 it('shows what each guarantee costs beside one campaign without it, and is repeatable', async () => {
   const both = { ...ALL, rounds: 2, aggregation: CLIPPING, privacy: { ...NODES.privacy, ...MASKED.privacy } }
-  const rounds = { both, nodes: NODES, rows: ROWS }
+  // These settings need no change without a guarantee, so that Nodes and Rows share their comparison.
+  const training = { loss: { type: 'SoftmaxCrossEntropy' }, optimizer: { type: 'SGD', learningRate: 0.05 } }
+  const shared = { training, evaluation: ROWS.evaluation }
+  const rounds = { both, nodes: { ...NODES, ...shared }, rows: { ...ROWS, ...shared } }
   const { runs, text } = await run(rounds)
   expect(runs.map(({ name }) => name)).toEqual(['both', 'nodes', 'rows', 'both-plain', 'nodes-plain'])
   expect(text).toMatch(
@@ -60,7 +67,7 @@ it('shows what each guarantee costs beside one campaign without it, and is repea
       new Map([['rows', 'nodes-plain']]),
     )[2]
   expect(measured(Array.from({ length: 100 }, (_, index) => index / 10))).toMatch(
-    /clips 89 % of 100 measured samples; try 9, .* lower learning rate$/,
+    /clips 89 % of 100 measured samples\. .* tune the learning rate before the norm$/,
   )
   expect(measured([0.01, 0.02])).toMatch(/clips 0 % .*; try 0.02, which would clip 10 %$/)
   for (const norms of [
@@ -99,6 +106,11 @@ it('compares a sampling rate with ordinary training, and shows what the masks cu
   expect(text).toMatch(
     /sampled-plain and any nodes alone use SGD[^]*tune the learning rate[^]*set maxChange to 1/,
   )
+})
+
+it('rejects minRows before it simulates anything', async () => {
+  const old = { privacy: { guarantee: { type: 'Rows', ...CLAIM, rows: { minRows: 64 } } } }
+  await expect(run({ old })).rejects.toThrow('privacy.guarantee.rows.minRows is 64')
 })
 
 it('clips and caps updates, and gets the same mean with masks as without', async () => {

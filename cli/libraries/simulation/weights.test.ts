@@ -23,7 +23,11 @@ const CAMPAIGNS = {
     privacy: { guarantee: { type: 'Nodes', ...CLAIM } },
   },
   plain: { ...ALL, survey: { minSamples: 2 } },
-  rows: { ...ALL, privacy: { guarantee: { type: 'Rows', ...CLAIM, rows: { minRows: 16 } } } },
+  rows: {
+    ...ALL,
+    evaluation: { split: 'Random' },
+    privacy: { guarantee: { type: 'Rows', ...CLAIM, rows: { samplingRate: 0.5 } } },
+  },
 }
 
 /** The weights are powers of two, which round nothing, and so large that DP-SGD clips every gradient. */

@@ -26,7 +26,7 @@ export interface Judgment {
   readonly signs: readonly Sign[]
 }
 
-/** Without a sampling rate, a node that skips more rows than this fails. */
+/** Without a Rows guarantee, a node that skips more rows than this fails. */
 const MAX_LOST_SHARE = 0.1
 
 export class DataJudge {

@@ -8,7 +8,6 @@ import type { SampleSet } from '#data-readers/sample-set.ts'
 import type { Rows } from '#data-readers/table/table.ts'
 import { CampaignSamples, type ReadData } from '#edge-agent/trainer/data/campaign-samples.ts'
 import { getDataSettings } from '#edge-agent/trainer/participant/job-settings.ts'
-import { checkSampleCount } from '#edge-agent/trainer/privacy/rows-job.ts'
 import { computeStatistics } from '#edge-agent/trainer/statistics/compute-statistics.ts'
 import { createDataReader } from '#edge-agent/trainer/thread/data-reader.ts'
 import { getPlanType } from '#federation/campaign-types.ts'
@@ -38,7 +37,7 @@ export interface NodeData {
   readonly rows?: Rows
   /** The training samples, or their groups if a guarantee protects those. Absent without a manifest. */
   readonly units?: number
-  /** Set under a sampling rate, where no share of skipped rows fails the node. */
+  /** Set under a Rows guarantee, where no share of skipped rows fails the node. */
   readonly report?: DataReport
 }
 
@@ -71,12 +70,8 @@ async function prepareSamples(
   const summary = survey && (await samples.survey({ kind: 'survey', ...split, ...survey }))
   const rows = guarantee?.type === 'Rows' ? { guarantee, secret: new Uint8Array() } : undefined
   if (manifest) {
-    const { countForMinRows, training } = await samples.load(
-      { ...split, rows, graphs: { manifest: '' } },
-      manifest,
-    )
-    if (rows) checkSampleCount(countForMinRows, rows)
-    const report = rows?.guarantee.samplingRate === undefined ? {} : { report: samples.updateReport() }
+    const { training } = await samples.load({ ...split, rows, graphs: { manifest: '' } }, manifest)
+    const report = rows && { report: samples.updateReport() }
     return { summary, units: listUnits(training).count, ...report }
   }
   if (!survey) await read(undefined)

@@ -59,7 +59,7 @@ export const PREREQUISITES = {
   PrivacyConflict: {
     conditions: { ParticipantsAvailable: 'Warning', Failed: 'Warning' },
     advice: critical(
-      'The campaign cannot give the privacy that its spec asks for, because of its model, its data set or its epsilon.',
+      'The campaign cannot give the privacy that its spec asks for, because of its model, its data set or its guarantee.',
       'Make the change that the message names (docs/guides/privacy.md).',
     ),
   },

@@ -49,15 +49,6 @@ export const WARNINGS = {
       DESCRIBE_CAMPAIGN,
     ),
   },
-  RowsNotIndependent: {
-    conditions: { GuaranteeApplies: 'Warning' },
-    brief: 'a setting weakens the guarantee',
-    advice: warning(
-      'With one of the settings, a single row can change which other rows are used. The campaign can therefore reveal more than its epsilon states.',
-      'Remove the setting that the message names, and recreate the campaign (docs/guides/privacy.md).',
-      DESCRIBE_CAMPAIGN,
-    ),
-  },
   ModelNotFinite: {
     conditions: { Evaluated: 'Warning', Failed: 'Warning' },
     brief: 'the model is NaN or infinite',

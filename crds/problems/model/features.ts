@@ -104,6 +104,17 @@ export const FEATURES = {
       EDIT_MODEL,
     ),
   },
+  PrivacyConflict: {
+    conditions: { RetrainingReady: 'Warning' },
+    message: (name: string, conflict: string) =>
+      `a copy of FederatedRound "${name}" would fail: ${conflict}; then name it in spec.retraining.federatedRoundRef`,
+    brief: 'the campaign to repeat cannot give its privacy',
+    advice: warning(
+      'The model is never retrained, because the campaign to repeat cannot give the privacy that its spec asks for.',
+      'Create the campaign that the message describes, and name it in spec.retraining.federatedRoundRef.',
+      EDIT_MODEL,
+    ),
+  },
   ScheduleUnusable: {
     conditions: { RetrainingReady: 'Warning' },
     brief: 'the retraining schedule never fires',

@@ -161,15 +161,15 @@ export const OF_PARTICIPANTS: Readonly<Record<string, NodeAdvice>> = {
   DatasetTooSmall: {
     brief: '{node} has too little data',
     ...warning(
-      "The node has fewer training samples than the Rows guarantee requires, or fewer samples or people than the site's policy requires.",
-      'Add data. At a site, small classes and uneven weights also lower the count, so talk to its owner. If the campaign has spec.privacy.guarantee.rows.minRows, create another FederatedRound with a lower value.',
+      "The node has fewer samples or people than the site's policy requires.",
+      'Add data. At a site, small classes and uneven weights also lower the count, so talk to its owner.',
     ),
     traits: ['Lasting'],
   },
   DatasetNotProtected: {
     ...warning(
       "A Rows guarantee cannot cover the node's data set.",
-      'Train on files that do not change, with one sample per row and no missing or undeclared label, in a new campaign.',
+      'Make the change that the message names, and train on files that do not change, in a new campaign.',
     ),
     traits: ['Lasting'],
   },

@@ -1,6 +1,6 @@
 // What a node does for one type of campaign. Pods, sites and simulations run the same modules in their training threads.
-import type { LocalReport } from '#data-readers/table/notes.ts'
 import type { FeatureCacheSettings } from '#training/runtime/features/feature-cache.ts'
+import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import type { ReadData } from '../data/campaign-samples.ts'
 import type { Trainer, ModelFiles } from '../jobs.ts'
 import type { LoadSettings } from '../onnx/load-trainers.ts'
@@ -11,7 +11,7 @@ export interface RunnerSettings extends LoadSettings {
   readonly samplesFile?: string
   /** See ThreadSettings. */
   readonly historyDir?: string | undefined
-  readonly onRead?: (report: LocalReport) => void
+  readonly onRead?: (report: DataReport) => void
   /** Where the features of a frozen backbone are kept. Without it, every epoch runs the backbone. */
   readonly featureCache?: FeatureCacheSettings | undefined
 }

@@ -1,5 +1,4 @@
 // A Statistics task: the node counts the values of a table's columns.
-import { toSentReport } from '#data-readers/table/notes.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { computeStatistics } from '../statistics/compute-statistics.ts'
 import type { NodeType } from './node-type.ts'
@@ -16,6 +15,6 @@ export const countStatistics: NodeType = ({ readData, onRead }) => ({
     }
     const result = computeStatistics(data, request)
     onRead?.(result.data)
-    return { ...result, data: toSentReport(result.data), metrics: {} }
+    return { ...result, metrics: {} }
   },
 })

@@ -1,13 +1,12 @@
 // Loads a node's samples and splits them into training and held-out sets. Reads static data once, and growing data once
 // per round. A restarted round sees the same samples. A sample that was trained on is never held out.
-import { type LocalReport, toSentReport } from '#data-readers/table/notes.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 import { type DataReport, MAX_NOTES } from '#federation/wire/reports/data-report.ts'
 import type { TrainingManifest } from '#training/index.ts'
 
 import type { Dataset } from '#data-readers/dataset.ts'
 import type { TableOptions } from '#data-readers/read.ts'
-import { getRowsOptions, getRowsSettings, type RowsSettings } from '#data-readers/row-protection.ts'
+import { getRowsSettings, type RowsSettings } from '#data-readers/row-protection.ts'
 import { applySplit, type SampleSet, type SplitOptions, type SplitSources } from '#data-readers/sample-set.ts'
 import { toSampleSet } from '#data-readers/table-set.ts'
 import type { DataJob, GraphJob, SurveyJob } from '../jobs.ts'
@@ -19,7 +18,6 @@ export interface DividedSamples extends SplitSources {
   readonly columns: string
   /** The split time, if samples have timestamps. */
   readonly border?: number | undefined
-  readonly countForMinRows: number
   readonly grows?: boolean | undefined
 }
 
@@ -42,7 +40,7 @@ export type ReadData = (
 
 export class CampaignSamples {
   readonly #readData: ReadData
-  readonly #onRead: ((report: LocalReport) => void) | undefined
+  readonly #onRead: ((report: DataReport) => void) | undefined
   readonly #records: SampleRecords
   readonly #history: HistoryStore | undefined
   #cached: CachedSamples | undefined
@@ -54,7 +52,7 @@ export class CampaignSamples {
   constructor(
     readData: ReadData,
     file?: string,
-    onRead?: (report: LocalReport) => void,
+    onRead?: (report: DataReport) => void,
     history?: HistoryStore,
   ) {
     this.#history = history
@@ -88,7 +86,7 @@ export class CampaignSamples {
     if (!this.#cached) throw new Error('unreachable: a report is requested only after a load')
     const report = this.#buildReport(this.#cached.data, notes)
     if (JSON.stringify(report) !== this.#reported) this.#send(report)
-    return toSentReport(report)
+    return report
   }
 
   async survey(job: SurveyJob, signal?: AbortSignal): Promise<Summary> {
@@ -102,7 +100,7 @@ export class CampaignSamples {
     return await data.summarize(getSplitOptions(job), { minimum, columns, labels })
   }
 
-  #buildReport(data: SampleSet, notes: readonly string[] = []): LocalReport {
+  #buildReport(data: SampleSet, notes: readonly string[] = []): DataReport {
     const own = data.getReport()
     return { ...own, notes: [...notes, ...(this.#history?.notes ?? []), ...own.notes].slice(0, MAX_NOTES) }
   }
@@ -117,17 +115,17 @@ export class CampaignSamples {
     const division = await data.divide(manifest, {
       ...getSplitOptions(job),
       border,
-      ...getRowsOptions(job.rows?.guarantee),
+      ...getRowsSettings(job.rows?.guarantee),
     })
     await this.#records.save(job.device, {
       extent: data.extent,
       border: division.border ?? border,
       round: data.grows ? job.round : undefined,
     })
-    const { source, columns, training, countForMinRows = training.length } = division
+    const { source, columns } = division
     const { grows } = data
     const split = (await this.#history?.apply(division, job.retrains === true)) ?? division
-    return { ...applySplit(source, split), columns, border: division.border, countForMinRows, grows }
+    return { ...applySplit(source, split), columns, border: division.border, grows }
   }
 
   /** Reports the read even if the data does not fit, because the skip counts may explain why. */
@@ -148,8 +146,8 @@ export class CampaignSamples {
     extentToRead: Extent | undefined,
     signal?: AbortSignal,
   ): Promise<SampleSet> {
-    const settings = rows && getRowsSettings(rows.guarantee)
-    if (this.#surveyed?.device !== device || extentToRead?.ends || settings?.protectedUnit)
+    const settings = getRowsSettings(rows?.guarantee)
+    if (this.#surveyed?.device !== device || extentToRead?.ends || settings.protectedUnit)
       await this.#takeSurveyed()?.data.close?.()
     return (
       this.#takeSurveyed()?.data ?? toSampleSet(await this.#readData(device, extentToRead, signal, settings))
@@ -162,7 +160,7 @@ export class CampaignSamples {
     return surveyed
   }
 
-  #send(report: LocalReport): void {
+  #send(report: DataReport): void {
     this.#reported = JSON.stringify(report)
     this.#onRead?.(report)
   }

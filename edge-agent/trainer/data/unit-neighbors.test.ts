@@ -1,4 +1,4 @@
-// The audit of a Rows guarantee with a sampling rate. These tests read neighboring files as a pod does, and check that
+// The audit of a Rows guarantee. These tests read neighboring files as a pod does, and check that
 // a row or a group never fails the node, changes no other unit's samples, and moves the clipped sum by at most the norm.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -71,7 +71,7 @@ async function load(
     { dataset, dataFolder: dir, samplesFile: join(dir, '.state', 's.json') },
     () => {},
   )
-  const guarantee = { samplingRate: 1, independentRows: true, ...(groupBy.length > 0 && { groupBy }) }
+  const guarantee = { samplingRate: 1, ...(groupBy.length > 0 && { groupBy }) }
   const job = {
     holdoutFraction: 0.25,
     holdoutSplit: HoldoutSplit.RANDOM,

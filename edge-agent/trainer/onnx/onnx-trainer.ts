@@ -32,13 +32,7 @@ import { type LoadedTrainers, loadTrainers, readManifestFile } from './load-trai
 import { trainLocally } from './local-training.ts'
 import { ParameterFile } from './parameter-file.ts'
 import { tooFewSamplesError, WITHHELD_EVALUATION } from '../privacy/min-count.ts'
-import {
-  checkGroups,
-  checkManifest,
-  checkSampleCount,
-  createSteps,
-  evaluateWithNoise,
-} from '../privacy/rows-job.ts'
+import { checkGroups, checkManifest, createSteps, evaluateWithNoise } from '../privacy/rows-job.ts'
 import { type ClientVectors, getPersonalParameters } from './personalization.ts'
 import type { FormRequest } from './quantized-form.ts'
 
@@ -138,10 +132,7 @@ export class OnnxTrainer {
     const manifest = this.#trainers?.loaded.shared.manifest ?? (await readManifestFile(job.graphs.manifest))
     if (job.rows) checkManifest(manifest, job.rows)
     const samples = await this.#samples.load(job, manifest, signal)
-    if (job.rows) {
-      checkSampleCount(samples.countForMinRows, job.rows)
-      checkGroups(samples, job.rows)
-    }
+    if (job.rows) checkGroups(samples, job.rows)
     if (!this.#trainers) {
       const parameters = await this.#parameters.read(job.parameters, manifest.parameterCount)
       const start = {

@@ -30,8 +30,7 @@ function checkRows(training: LocalTraining, hasPersonalModel: boolean, own: Rows
   requireSetting('epochs', training.epochs, own.epochs)
   requireSetting('holdoutFraction', training.holdoutFraction, own.holdoutFraction)
   requireSetting('seed', training.seed, own.seed)
-  const split = own.split === 'Random' ? HoldoutSplit.RANDOM : HoldoutSplit.TAIL
-  requireSetting('split', training.holdoutSplit, split)
+  requireSetting('split', training.holdoutSplit, HoldoutSplit.RANDOM)
 }
 
 export function requireSetting(

@@ -10,8 +10,6 @@ const MASKS: Protection = { secureAggregation: { minMembers: 3, maxChange: 1 } }
 const ROWS = {
   type: 'Rows',
   metric: { name: 'accuracy' },
-  minRows: 400,
-  holdoutFraction: 0.2,
 } as RowsGuarantee
 const NODES = { type: 'Nodes', metric: { name: 'dice' } } as Protection['guarantee']
 
@@ -32,10 +30,10 @@ describe('what a pod discloses', () => {
     {
       name: 'masks and Rows',
       protection: { ...MASKS, guarantee: ROWS },
-      samples: 100,
+      samples: 1,
       metrics: { accuracy: 37 / 41 },
     },
-    { name: 'Rows', protection: { guarantee: ROWS }, samples: 100, metrics: { accuracy: 37 / 41 } },
+    { name: 'Rows', protection: { guarantee: ROWS }, samples: 1, metrics: { accuracy: 37 / 41 } },
     { name: 'Nodes without its metric', protection: { guarantee: NODES }, samples: 0, metrics: {} },
   ])('has no sample count in an evaluation with $name', ({ protection, samples, metrics }) => {
     const device = { device: 'CPU', reason: 'Faster', message: '' }
@@ -107,10 +105,10 @@ describe('what a pod discloses', () => {
     const protection = { ...others, guarantee: ROWS }
     const result = { digest: 'd', size: 8, state: [], samples: 777, steps: 21, loss: 0.3, gradientNorms: [2] }
     expect(discloseTraining(result, protection)).not.toHaveProperty('gradientNorms')
-    expect(discloseTraining(result, protection).samples).toBe(400)
+    expect(discloseTraining(result, protection).samples).toBe(1)
     const value = { round: 1, reason: 'DatasetTooSmall', message: '399 samples' }
     expect(discloseMessage({ kind: { $case: 'failure', value } }, protection)?.kind?.value).toMatchObject({
-      message: expect.stringMatching(/^\D+400\D+$/) as unknown,
+      message: expect.stringMatching(/^\D+$/) as unknown,
     })
   })
 

@@ -2,7 +2,7 @@
 // the fields that may leave, so a field that is added elsewhere stays on the node until it is listed here.
 import type { Logger } from 'pino'
 
-import { getNominalHeldOut, type Protection } from '#federation/privacy/settings.ts'
+import type { Protection } from '#federation/privacy/settings.ts'
 import { keepWarnings } from '#federation/trainer/report.ts'
 import type {
   EvaluationResult,
@@ -33,7 +33,7 @@ const PUBLIC_MESSAGES: ReadonlySet<string> = new Set<FailureReason>([
   'UpdateRefused',
 ])
 
-/** `error` and `detail` come from the main thread, which never reads the data set, `discloseFailure` or `UNCOVERED`. */
+/** `error` and `detail` come from the main thread, which never reads the data set, or from `discloseFailure`. */
 const LOG_FIELDS = new Set(
   'accepted deadline detail error folder group kernels kind members parent reason restarts round tier waitMs'.split(
     ' ',
@@ -49,9 +49,8 @@ export function isPrivate(protection: Protection | undefined): protection is Pro
 export function discloseTraining(result: TrainJobResult, { guarantee }: Protection): TrainJobResult {
   const { digest, size, state } = result
   // Under Rows the steps follow from the settings alone.
-  if (guarantee?.type === 'Rows')
-    return { digest, size, state, samples: guarantee.minRows ?? 1, steps: result.steps, loss: 0 }
-  return { digest, size, state, samples: guarantee ? 1 : result.samples, steps: 1, loss: 0 }
+  const steps = guarantee?.type === 'Rows' ? result.steps : 1
+  return { digest, size, state, samples: guarantee ? 1 : result.samples, steps, loss: 0 }
 }
 
 /** Returns undefined if the message stays on the node. */
@@ -68,7 +67,7 @@ export function discloseMessage(
     case 'failure': {
       const { round, reason } = kind.value
       return {
-        kind: { $case: 'failure', value: { round, reason, message: discloseText(kind.value, protection) } },
+        kind: { $case: 'failure', value: { round, reason, message: discloseText(kind.value) } },
       }
     }
     // Rounds, keys and shares. None of them depends on the data.
@@ -108,7 +107,7 @@ function discloseEvaluation(
   return {
     round,
     parametersDigest,
-    samples: metrics.length === 0 ? 0 : getWeight(protection),
+    samples: metrics.length === 0 ? 0 : 1,
     metrics: Object.fromEntries(metrics),
     ...(noisedMetric && { samples: 1, noisedMetric: { sum: noisedMetric.sum, count: noisedMetric.count } }),
     ...(columns !== undefined && { columns }),
@@ -118,22 +117,13 @@ function discloseEvaluation(
   }
 }
 
-function getWeight({ guarantee }: Protection): number {
-  return guarantee?.type === 'Rows' ? getNominalHeldOut(guarantee) : 1
+export function discloseFailure(failure: TrainingFailure): TrainingFailure {
+  return new TrainingFailure(failure.reason, discloseText(failure))
 }
 
-export function discloseFailure(failure: TrainingFailure, protection: Protection): TrainingFailure {
-  return new TrainingFailure(failure.reason, discloseText(failure, protection))
-}
-
-function discloseText(
-  { reason, message }: { reason: string; message: string },
-  { guarantee }: Protection,
-): string {
+function discloseText({ reason, message }: { reason: string; message: string }): string {
   if (PUBLIC_MESSAGES.has(reason)) return message
-  const withheld = `spec.privacy withholds the details; read ${LOCAL_LOG} in the campaign's directory on the node`
-  if (reason !== 'DatasetTooSmall' || guarantee?.type !== 'Rows' || !guarantee.minRows) return withheld
-  return `the node has fewer than ${guarantee.minRows} training samples (minRows). ${withheld}`
+  return `spec.privacy withholds the details; read ${LOCAL_LOG} in the campaign's directory on the node`
 }
 
 /** The pod's log leaves the node through the kubelet. */

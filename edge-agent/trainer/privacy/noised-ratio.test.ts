@@ -4,13 +4,13 @@ import { readFileSync } from 'node:fs'
 import * as fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
 
-import { RATE_GUARANTEE } from '#federation/coordinator/testing/protection.ts'
+import { ROWS_GUARANTEE } from '#federation/coordinator/testing/protection.ts'
 import { compileTraining, LocalTrainer, readModel, type SampleSource, toSource } from '#training/index.ts'
 
 import { measureNoisedRatio, type RowsEvaluator } from './noised-ratio.ts'
 import { checkGroups } from './rows-job.ts'
 
-const MAXIMUM = RATE_GUARANTEE.metric.maximum
+const MAXIMUM = ROWS_GUARANTEE.metric.maximum
 const compiled = await compileTraining(
   readModel(readFileSync(new URL('../../../libraries/training/testdata/regression.onnx', import.meta.url))),
   {
@@ -35,7 +35,7 @@ function toSamples(units: readonly number[][]): SampleSource {
 }
 
 const createJob = (groupBy?: string[], metricNoiseMultiplier = 1e-9, secret = 0) => ({
-  guarantee: { ...RATE_GUARANTEE, groupBy, metricNoiseMultiplier },
+  guarantee: { ...ROWS_GUARANTEE, groupBy, metricNoiseMultiplier },
   secret: new Uint8Array(Uint32Array.of(secret, 0, 0, 0, 0, 0, 0, 0).buffer),
 })
 

@@ -1,4 +1,4 @@
-// The metric of a Rows guarantee with a sampling rate: a noised sum and a noised count, so that a large node counts more.
+// The metric of a Rows guarantee: a noised sum and a noised count, so that a large node counts more.
 // Each protected unit has a value v in 0…1 and adds (v, 1 - v) to a pair. That moves the pair by at most 1, so the count
 // costs no more privacy than the sum alone. A node without samples releases the noise alone.
 import { addNoise } from '#federation/privacy/noise.ts'
@@ -72,7 +72,7 @@ async function sumPairs(
 }
 
 /** A value that is not a number counts as the worst one. */
-export function clampValue(value: number, { metric: { name, maximum } }: RowsGuarantee): number {
+function clampValue(value: number, { metric: { name, maximum } }: RowsGuarantee): number {
   if (Number.isNaN(value)) return name === 'accuracy' ? 0 : maximum
   return Math.max(0, Math.min(maximum, value))
 }

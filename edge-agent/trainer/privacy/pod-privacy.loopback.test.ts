@@ -13,9 +13,10 @@ import { computeDigest } from '#util/digest.ts'
 import { compileTraining, readModel, type TrainingConfigurationInput } from '#training/index.ts'
 
 import { ENTRY } from '../../testing/edge-process.ts'
-import { LOCAL, rowsAsCsv, ScriptedCampaign } from '../../testing/scripted-campaign.ts'
+import { LOCAL as TAIL, rowsAsCsv, ScriptedCampaign } from '../../testing/scripted-campaign.ts'
 import { runTraining } from '../trainer.ts'
 
+const LOCAL = { ...TAIL, holdoutSplit: HoldoutSplit.RANDOM }
 const CLAIM = { dataset: 'rows', epsilon: 4, delta: 1e-6, maxRounds: 5, metric: { name: 'loss', maximum: 2 } }
 const ROWS: RowsGuarantee = {
   type: 'Rows',
@@ -23,18 +24,19 @@ const ROWS: RowsGuarantee = {
   noiseMultiplier: 1.5,
   metricNoiseMultiplier: 3,
   maximumNorm: 1,
-  minRows: 100,
+  samplingRate: 0.5,
   batchSize: 8,
   epochs: LOCAL.epochs,
   holdoutFraction: LOCAL.holdoutFraction,
-  split: 'Tail',
+  split: 'Random',
+  independentRows: true,
   seed: LOCAL.seed,
 }
 const MODEL = readModel(
   readFileSync(new URL('../../../libraries/training/testdata/regression.onnx', import.meta.url)),
 )
 const WAIT = { interval: 5, timeout: 120_000 }
-/** 137 training and 45 held-out samples, and a skipped line that the data report would count. */
+/** 182 samples, and a skipped line that the data report would count. */
 const CSV = `${rowsAsCsv(182)}\na,b,target,c,d,other\n`
 const WITHHELD = expect.stringContaining('withholds the details; read withheld.log') as unknown
 
@@ -154,9 +156,19 @@ const EVALUATION = {
 const NUMBER = expect.any(Number) as unknown
 
 describe.each([
-  { name: 'Nodes', protection: NODES, sent: { samples: '1', steps: '1' }, heldOut: 1 },
-  { name: 'Rows', protection: { guarantee: ROWS }, sent: { samples: '100', steps: '25' }, heldOut: 33 },
-])('a pod with $name', ({ protection, sent, heldOut }) => {
+  {
+    name: 'Nodes',
+    protection: NODES,
+    sent: { samples: '1', steps: '1' },
+    released: { metrics: { loss: NUMBER } },
+  },
+  {
+    name: 'Rows',
+    protection: { guarantee: ROWS },
+    sent: { samples: '1', steps: '4' },
+    released: { metrics: {}, noisedMetric: { sum: NUMBER, count: NUMBER } },
+  },
+])('a pod with $name', ({ protection, sent, released }) => {
   const pod = new Pod(protection)
 
   it('announces its settings, and works only for a hub that confirms them', async () => {
@@ -192,14 +204,14 @@ describe.each([
 
   it('sends one metric, without statistics, data report or initial evaluation', async () => {
     const { replies } = await pod.ask(pod.work('evaluate'))
-    expect(replies).toEqual([{ ...EVALUATION, samples: heldOut, metrics: { loss: NUMBER } }])
+    expect(replies).toEqual([{ ...EVALUATION, samples: 1, ...released }])
   })
 
   it('keeps the details of the data and of a failure in a file on the node', async () => {
-    await pod.restart(CSV.replace('\n0,0,', '\n0,wrong,'))
-    await pod.expectFailure(pod.work('train', { round: 2 }), 'DatasetUnreadable', WITHHELD)
+    await pod.restart(CSV.replace('target', 'wrong'))
+    await pod.expectFailure(pod.work('train', { round: 2 }), 'DatasetMismatch', WITHHELD)
     const local = await readFile(join(pod.folder, 'work', 'withheld.log'), 'utf8')
-    expect(local).toMatch(/"samples":182.*"reason":"DatasetUnreadable","detail":"data set /s)
+    expect(local).toMatch(/"samples":182.*"reason":"DatasetMismatch","detail":"data set /s)
     const fields = new Set(pod.log.flatMap((line) => Object.keys(JSON.parse(line) as object)))
     expect([...fields].sort()).toEqual([
       'deadline',
@@ -223,7 +235,7 @@ describe('a pod with Rows', () => {
   it.each([
     { training: { epochs: 3 }, want: 'epochs is 3, but must be 2' },
     { training: { holdoutFraction: 0.5 }, want: 'holdoutFraction is 0.5' },
-    { training: { holdoutSplit: HoldoutSplit.RANDOM }, want: 'split is' },
+    { training: { holdoutSplit: HoldoutSplit.TAIL }, want: 'split is' },
     { training: { seed: 1 }, want: 'seed is 1' },
     { graphs: {}, want: "the graphs' clipping norm is absent" },
     {
@@ -252,7 +264,7 @@ describe('a pod with Rows', () => {
     expect(await getDigest(pod.work('train', { training: { ...LOCAL, learningRate: 0.5 } }))).toEqual(update)
     expect(await getDigest(pod.work('train', { round: 2 }))).not.toEqual(update)
     const { replies } = await pod.ask(pod.work('evaluate', { round: 2 }))
-    expect(replies[0]?.['metrics']).not.toEqual(evaluation.replies[0]?.['metrics'])
+    expect(replies[0]?.['noisedMetric']).not.toEqual(evaluation.replies[0]?.['noisedMetric'])
   })
 
   it('releases nothing new for a round that is spent, even without its outbox', async () => {
@@ -266,14 +278,6 @@ describe('a pod with Rows', () => {
   })
 
   it.each([
-    { csv: rowsAsCsv(132), reason: 'DatasetTooSmall', want: 'has fewer than 100 training samples' },
-    {
-      csv: CSV,
-      dataset: { ignoredLabels: [1003] },
-      reason: 'DatasetNotProtected',
-      want: "EdgeModel's ignore",
-    },
-    { csv: `${CSV}1,1,,1,1,1\n`, reason: 'DatasetNotProtected', want: 'a missing value or label' },
     { csv: rowsAsCsv(183), reason: 'DatasetNotProtected', want: 'the number of samples has changed' },
     { csv: CSV, dataset: { reread: 'EachRound' }, reason: 'DatasetNotProtected', want: 'is reread' },
   ])('releases nothing if the data set $want', async ({ csv, dataset, reason, want }) => {
@@ -299,22 +303,20 @@ describe('a pod with Rows', () => {
   })
 })
 
-describe.each([0, 1, 400])('a pod with a sampling rate and %d rows', (rows) => {
-  const rate = { minRows: undefined, samplingRate: 0.5, split: 'Random', independentRows: true } as const
-  const pod = new Pod({ guarantee: { ...ROWS, ...rate } })
-  const training = { ...LOCAL, holdoutSplit: HoldoutSplit.RANDOM }
+describe.each([0, 1, 400])('a pod with Rows and %d rows', (rows) => {
+  const pod = new Pod({ guarantee: ROWS })
 
   it('sends the same fields, and repeats its noise after a restart', async () => {
     await pod.restart(rowsAsCsv(rows))
-    expect(await pod.ask(pod.work('train', { training }))).toMatchObject({
+    expect(await pod.ask(pod.work('train'))).toMatchObject({
       replies: [],
       uploads: [{ 'update-samples': '1', 'update-steps': '4', 'update-loss': '0' }],
     })
-    const { replies } = await pod.ask(pod.work('evaluate', { training }))
+    const { replies } = await pod.ask(pod.work('evaluate'))
     expect(replies).toEqual([
       { ...EVALUATION, samples: 1, metrics: {}, noisedMetric: { sum: NUMBER, count: NUMBER } },
     ])
     await pod.restart(rowsAsCsv(rows))
-    expect((await pod.ask(pod.work('evaluate', { training }))).replies).toEqual(replies)
+    expect((await pod.ask(pod.work('evaluate'))).replies).toEqual(replies)
   })
 })

@@ -2,6 +2,7 @@
 // enters or leaves: the execution of an assignment, the trainer's results, and the log. guard-stream.ts has the fourth.
 import type { Logger } from 'pino'
 
+import { findMinRows } from '#federation/privacy/min-rows.ts'
 import { newNoiseKey } from '#federation/privacy/noise.ts'
 import type { Protection } from '#federation/privacy/settings.ts'
 import type { ParticipantMessage } from '#federation/wire/generated/tributary.ts'
@@ -34,6 +35,8 @@ export class PodPrivacy {
   readonly #releases: Releases | undefined
 
   constructor(protection: Protection, { campaign, workFolder, trainerFolder, log }: PodOptions) {
+    const unsupported = findMinRows(protection)
+    if (unsupported !== undefined) throw new RangeError(unsupported)
     const isRows = protection.guarantee?.type === 'Rows'
     if (isRows && trainerFolder !== undefined)
       throw new RangeError('a Rows guarantee needs the built-in engine, but the pod has a container trainer')
@@ -66,7 +69,7 @@ export class PodPrivacy {
           { round: work.value.round, reason: failure.reason, detail: failure.message },
           'work failed',
         )
-        throw discloseFailure(failure, this.#protection)
+        throw discloseFailure(failure)
       }
     }
   }

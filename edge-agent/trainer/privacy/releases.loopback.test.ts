@@ -5,7 +5,9 @@ import { join } from 'node:path'
 
 import { expect, it, onTestFinished } from 'vitest'
 
+import { MIN_ROWS_GUARANTEE } from '#federation/coordinator/testing/protection.ts'
 import { type Protection, serializeProtection } from '#federation/privacy/settings.ts'
+import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { computeDigest } from '#util/digest.ts'
 import { compileTraining, readModel } from '#training/index.ts'
 
@@ -20,12 +22,13 @@ const PROTECTION = serializeProtection({
     epsilon: 4,
     delta: 1e-6,
     maxRounds: 1,
-    split: 'Tail',
+    split: 'Random',
     metric: { name: 'loss', maximum: 2 },
     noiseMultiplier: 1.5,
     metricNoiseMultiplier: 3,
     maximumNorm: 1,
-    minRows: 16,
+    samplingRate: 0.5,
+    independentRows: true,
     batchSize: 8,
     epochs,
     holdoutFraction,
@@ -63,8 +66,8 @@ async function setUp() {
     TRIBUTARY_NODE_NAME: 'edge-a',
     TRIBUTARY_DATASET: JSON.stringify({ path, labelColumns: ['target', 'other'] }),
   }
-  const startPod = async () => {
-    const flags = ['train', '--data-folder', folder, '--work-folder', work, '--protection', PROTECTION]
+  const startPod = async (protection = PROTECTION) => {
+    const flags = ['train', '--data-folder', folder, '--work-folder', work, '--protection', protection]
     const pod = await startEdgeProcess(folder, flags, { hub: hub.endpoint, environment })
     onTestFinished(async () => {
       await pod.kill('SIGKILL')
@@ -73,7 +76,10 @@ async function setUp() {
   }
   const assignTraining = () =>
     campaign.assign({
-      kind: { $case: 'train', value: { ...campaign.train, graphs } },
+      kind: {
+        $case: 'train',
+        value: { ...campaign.train, graphs, training: { ...LOCAL, holdoutSplit: HoldoutSplit.RANDOM } },
+      },
       protectionDigest: computeDigest(Buffer.from(PROTECTION)),
     })
   return { campaign, work, startPod, assignTraining }
@@ -103,4 +109,13 @@ it('releases no second update of a round after the hub has finished a pod', asyn
   await startPod()
   await expect.poll(() => campaign.received('failure')).toMatchObject([{ reason: 'AssignmentRejected' }])
   expect(campaign.hub.uploads.size).toBe(0)
+})
+
+it('does not start with minRows, and sends the hub nothing', async () => {
+  const { campaign, startPod, assignTraining } = await setUp()
+  assignTraining()
+  const pod = await startPod(serializeProtection({ guarantee: MIN_ROWS_GUARANTEE }))
+  expect(await pod.exited).not.toBe(0)
+  expect(pod.log()).toContain('--protection: privacy.guarantee.rows.minRows is 400')
+  expect(campaign.messages).toEqual([])
 })

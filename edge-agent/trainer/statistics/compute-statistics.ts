@@ -1,16 +1,16 @@
 // Runs a Statistics task on the node's data set.
 import { type Dataset, toDataReport } from '#data-readers/dataset.ts'
-import type { LocalReport } from '#data-readers/table/notes.ts'
 import { countColumns } from '#federation/statistics/count.ts'
 import { StatisticsRequest } from '#federation/statistics/request.ts'
 import { DEFAULT_MIN_CELL_COUNT } from '#federation/statistics/suppress.ts'
 import type { Statistics } from '#federation/wire/generated/tributary.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import type { DataReport } from '#federation/wire/reports/data-report.ts'
 
 export interface StatisticsResponse {
   readonly samples: number
   readonly statistics: Statistics
-  readonly data: LocalReport
+  readonly data: DataReport
 }
 
 /**

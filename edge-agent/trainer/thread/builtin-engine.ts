@@ -46,7 +46,7 @@ function createThread(options: BuiltinOptions): TrainerThread {
   const settings = { role: 'trainer', dataset, dataFolder, samplesFile, historyDir, shardEntry } as const
   return new TrainerThread(options.threadEntry, settings, {
     limits: chooseHeapLimits(dataset),
-    onRead: createDataLog(log, options.log),
+    onRead: createDataLog(log),
     onDecode: (progress) => {
       log.info(progress, "decoding the data set's files")
     },

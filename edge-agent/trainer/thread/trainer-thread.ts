@@ -1,7 +1,6 @@
 // Runs the Trainer in a worker thread, so that training cannot block gRPC. Restarts the thread after a crash.
 import type { ResourceLimits } from 'node:worker_threads'
 
-import type { LocalReport } from '#data-readers/table/notes.ts'
 import '#training/onnx/no-telemetry.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 
@@ -10,6 +9,7 @@ import { sleep } from '#util/sleep.ts'
 import { redactError } from '#util/redact-errors.ts'
 import { expectReply, type Failure, RequestWorker } from '#util/worker-requests.ts'
 import { FAILURE_REASONS, type FailureReason, TrainingFailure } from '#federation/wire/training-failures.ts'
+import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import type {
   DecodeNotice,
   DecodeProgress,
@@ -32,7 +32,7 @@ const CANCEL_TIMEOUT_MS = 5_000
 
 interface TrainerThreadOptions {
   readonly limits?: ResourceLimits | undefined
-  readonly onRead?: (data: LocalReport) => void
+  readonly onRead?: (data: DataReport) => void
   readonly onDecode?: (progress: DecodeProgress) => void
 }
 

@@ -3,11 +3,11 @@
 import { dirname } from 'node:path'
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads'
 
-import type { LocalReport } from '#data-readers/table/notes.ts'
 import { serveRequests } from '#util/worker-requests.ts'
 
 import { redactError } from '#util/redact-errors.ts'
 import { toTrainingFailure, TrainingFailure } from '#federation/wire/training-failures.ts'
+import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { reclaimCachesOnFullDisk } from '../../state-dir/cache-dir.ts'
 import { openRunners } from '../campaign-types/index.ts'
 import type { RunnerSettings, JobRunner } from '../campaign-types/node-type.ts'
@@ -72,7 +72,7 @@ if (parentPort && settings?.role === 'trainer') {
   })
   const featureCache = locateCache(settings as ThreadSettings, 'features')
   reclaimCachesOnFullDisk(dirname(samplesFile))
-  const onRead = (data: LocalReport) => {
+  const onRead = (data: DataReport) => {
     port.postMessage({ kind: 'read', data } satisfies ReadNotice)
   }
   serveJobs(port, {

@@ -6,7 +6,7 @@ import {
   fixedClipping,
   NODES_GUARANTEE,
   protectedTraining,
-  RATE_GUARANTEE,
+  ROWS_GUARANTEE,
 } from '#federation/coordinator/testing/protection.ts'
 import { addNoise } from '#federation/privacy/noise.ts'
 import { summarizePrivately } from './private-summary.ts'
@@ -43,7 +43,7 @@ it('under Nodes, one node moves the metric by at most its maximum over the numbe
 })
 
 const withRate = {
-  plan: validateCampaignPlan(campaignPlan({ training: protectedTraining({ guarantee: RATE_GUARANTEE }) })),
+  plan: validateCampaignPlan(campaignPlan({ training: protectedTraining({ guarantee: ROWS_GUARANTEE }) })),
 }
 
 function divide(...ratios: { sum: number; count: number }[]) {

@@ -12,7 +12,7 @@ import { findMetric } from '#federation/metrics/settings.ts'
 import { summarizeEvaluations } from '#federation/metrics/summarize.ts'
 import { splitNodesNoise } from '#federation/privacy/mechanism.ts'
 import { addNoise, newNoiseKey, noiseDeviation } from '#federation/privacy/noise.ts'
-import { getNominalHeldOut, type NodesGuarantee, type RowsGuarantee } from '#federation/privacy/settings.ts'
+import type { NodesGuarantee, RowsGuarantee } from '#federation/privacy/settings.ts'
 import { sumBy } from '#util/sum.ts'
 import { getLossActivation } from '#training/configuration.ts'
 import { addCoverage, isCovered } from './coverage.ts'
@@ -51,7 +51,7 @@ function combine(plan: Plan, evaluations: readonly EvaluationRecord[], createKey
   if (evaluations.length === 0) return NOTHING
   if (!guarantee) return { metrics: summarizeEvaluations(evaluations, undefined).metrics }
   if (guarantee.type === 'Nodes') return releaseForNodes(guarantee, evaluations, createKey())
-  return (guarantee.samplingRate === undefined ? combineNoised : divideNoised)(guarantee, evaluations)
+  return divideNoised(guarantee, evaluations)
 }
 
 /** Each node adds a value from 0 to `maximum`, and nothing is 0: the sensitivity of the sum is `maximum`. */
@@ -70,19 +70,6 @@ function releaseForNodes(
   return {
     metrics: { [name]: clamp((sum[0] as number) / evaluations.length, 0, maximum) },
     metricError: noiseDeviation(scale) / evaluations.length,
-  }
-}
-
-/** The nodes have added the noise, each to its own sum. Their means are clamped only once combined, to stay unbiased. */
-function combineNoised(guarantee: RowsGuarantee, evaluations: readonly EvaluationRecord[]): Release {
-  const { name, maximum } = guarantee.metric
-  const measured = evaluations.filter(({ metrics }) => Object.hasOwn(metrics, name))
-  if (measured.length === 0) return NOTHING
-  const sum = sumBy(measured, ({ metrics }) => metrics[name] as number)
-  const errorOfNode = (guarantee.metricNoiseMultiplier * maximum) / getNominalHeldOut(guarantee)
-  return {
-    metrics: { [name]: clamp(sum / measured.length, 0, maximum) },
-    metricError: errorOfNode / Math.sqrt(measured.length),
   }
 }
 

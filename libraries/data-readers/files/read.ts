@@ -43,7 +43,7 @@ export async function readFiles(
       const first = parts[0]?.table ?? table
       checkArrays(first, table)
       const aligned = alignColumns(first, table)
-      if (aligned !== table) gaps = noteOrder(first, settings)
+      if (aligned !== table) gaps = noteOrder(settings)
       parts.push({ file, table: aligned })
     } catch (error) {
       failures.add(file, error)
@@ -66,9 +66,8 @@ export async function readFiles(
 }
 
 /** Without its only row or group, the first file would be gone, and the next would set the order of the features. */
-function noteOrder(first: Rows, { independentRows, protectedUnit }: TableSettings): Note[] {
-  if (protectedUnit) return [noteGap('fileOrder')]
-  return independentRows && first.rows === 1 ? [noteGap('columnOrder')] : []
+function noteOrder({ protectedUnit }: TableSettings): Note[] {
+  return protectedUnit ? [noteGap('fileOrder')] : []
 }
 
 function getPartitionValues(

@@ -245,13 +245,6 @@ describe('a set of files', () => {
     await expect(set.divide(CLASSIFIER, { ...SPLIT, kind: HoldoutSplit.RANDOM })).rejects.toThrow('to Tail')
   })
 
-  it('lets no model choose among the classes under a Rows guarantee', async () => {
-    const divide = async (names: string[]) =>
-      await (await new Node(toImages(names)).open()).divide(CLASSIFIER, { ...SPLIT, protectsRows: true })
-    expect((await divide(NAMES)).source.count).toBe(NAMES.length)
-    await expect(divide([...NAMES, 'blue/a.png'])).rejects.toThrow('would choose the rows')
-  })
-
   it('reads recordings without labels, and notes those that are padded or cut', async () => {
     const contents = {
       'a.wav': encodeWav(new Float32Array(8).fill(0.5), 8000),

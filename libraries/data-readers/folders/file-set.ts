@@ -4,6 +4,7 @@ import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { formatCounts } from '#federation/wire/reports/data-report.ts'
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { computeDigest } from '#util/digest.ts'
 import type { MediaDescription } from '#training/data/media.ts'
 import type { TrainingManifest } from '#training/index.ts'
@@ -21,9 +22,9 @@ import type {
   SplitOptions,
   SurveyRequest,
 } from '../sample-set.ts'
-import { assertNoRowsChosen, assertReadFor, assertRowsProtectable, mayShareRows } from '../row-protection.ts'
+import { assertReadFor } from '../row-protection.ts'
 import { summarizeTable } from '../survey.ts'
-import { type LocalReport, toReportedNotes } from '../table/notes.ts'
+import { getNoteTexts } from '../table/notes.ts'
 import { listIndices, pickRows } from '../windows/select.ts'
 import { type FileSplit, type SplitFiles, identifyFiles, splitFiles } from './split-files.ts'
 import type { EncodedFiles, OnSkip } from './encoded-files.ts'
@@ -153,7 +154,7 @@ export class FileSet implements SampleSet {
       groups: pick(files.groups),
     }
     const { protectedGroups, ...indices } = await this.#split(hashed, split)
-    if (!hashed.times && !split.independent && indices.training.length > 0)
+    if (!hashed.times && !split.protectedUnit && indices.training.length > 0)
       await this.#store.saveTrained(addTrained(await this.#store.loadTrained(), hashed, indices.training))
     this.#splitNotes = [
       ...noteCopies(hashed.contents, labels, hashed.times && indices.heldOut),
@@ -197,7 +198,7 @@ export class FileSet implements SampleSet {
     return summarizeTable({ ...table, labels, labelRows, classes, people }, training, surveyed)
   }
 
-  getReport(): LocalReport {
+  getReport(): DataReport {
     const { count, notes, times } = this.#files
     const { samples = { length: count }, source = { lost: 0 } } = this.#prepared ?? {}
     const split = this.#splitReport ?? NO_SPLIT_REPORT
@@ -214,7 +215,7 @@ export class FileSet implements SampleSet {
       rows: count,
       samples: samples.length - source.lost - (split.skipped.betweenBlocks ?? 0),
       skipped,
-      ...toReportedNotes([
+      notes: getNoteTexts([
         ...this.#noteStorage(),
         ...access,
         ...notes,
@@ -226,22 +227,9 @@ export class FileSet implements SampleSet {
   }
 
   /** Throws if the files cannot be split as asked. */
-  async #prepareFor(
-    manifest: TrainingManifest,
-    { protectsRows, protectedUnit }: SplitOptions,
-  ): Promise<Prepared> {
-    const configuration = this.#configuration
-    const countsRows = protectsRows && !protectedUnit
-    if (protectedUnit) assertReadFor(protectedUnit, { ...configuration, notes: this.#files.notes })
-    if (countsRows)
-      assertRowsProtectable({
-        ...configuration,
-        grows: this.grows,
-        sharesRows: mayShareRows(configuration),
-        ignoresLabels: configuration.ignoredLabels !== undefined,
-      })
+  async #prepareFor(manifest: TrainingManifest, { protectedUnit }: SplitOptions): Promise<Prepared> {
+    if (protectedUnit) assertReadFor(protectedUnit, { ...this.#configuration, notes: this.#files.notes })
     if (!this.#prepared) await this.prepare({ manifest })
-    if (countsRows) assertNoRowsChosen(this.getReport().skipped)
     const prepared = this.#getPrepared()
     if (prepared.samples.length === 0 && !protectedUnit) throw this.#noSamplesError()
     return prepared
@@ -310,8 +298,7 @@ export class FileSet implements SampleSet {
 
   /** Only the values can tell whether the labels of a model's own loss are classes. */
   #mayBeClasses(manifest: TrainingManifest, split: SplitOptions): boolean {
-    // A Tail split corrects small classes, so one file's label could move another file.
-    if (split.protectsRows) return false
+    if (split.protectedUnit) return false
     return hasClassLabels(manifest) || (manifest.loss.type === 'Model' && this.#isStratified(split))
   }
 

@@ -191,7 +191,7 @@ describe('masks', () => {
     const found = await list(createFolder(contents), { labels: { type: 'Masks', directory: 'masks' } })
     expect([Object.keys(found.labels), found.notes]).toEqual([['x/b.png'], ['masks without an image: 1']])
     const labels = { type: 'Masks', directory: 'masks' } as const
-    const { skipped, notes } = await list(createFolder(contents), { labels, independentRows: true })
+    const { skipped, notes } = await list(createFolder(contents), { labels, protectedUnit: {} })
     expect([skipped, notes]).toEqual([{ noMask: 2 }, [noteGap('sharedMask'), ...found.notes]])
   })
 })

@@ -2,9 +2,9 @@
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { includesSorted } from '#util/binary-search.ts'
 
-import { splitFilesIndependently, splitGroupsIndependently } from '../independent-split.ts'
-import type { Division, LabeledSource, SampleIdentity, SplitIndices, SplitOptions } from '../sample-set.ts'
-import { countHeldOut, isShuffled, notClassesError, type Split, splitIndices } from '../split.ts'
+import { splitByDraw, splitGroupsIndependently } from '../independent-split.ts'
+import type { LabeledSource, SampleIdentity, SplitIndices, SplitOptions } from '../sample-set.ts'
+import { isShuffled, notClassesError, type Split, splitIndices } from '../split.ts'
 import { isOneClassEach } from '../stratified.ts'
 import { listIndices } from '../windows/select.ts'
 import { extendToLabels, extendToTimes } from '../windows/time-split.ts'
@@ -24,9 +24,7 @@ export interface SplitFiles extends Omit<HashedFiles, 'classes'> {
   readonly groups?: Float64Array | undefined
 }
 
-export type FileSplit = SplitIndices &
-  Pick<Division, 'countForMinRows'> &
-  Pick<LabeledSource, 'protectedGroups'>
+export type FileSplit = SplitIndices & Pick<LabeledSource, 'protectedGroups'>
 
 const DAY_SECONDS = 86_400
 
@@ -49,7 +47,7 @@ export function splitFiles(files: SplitFiles, split: SplitOptions, trained: Floa
 
 /** Copies in two groups may be on both sides, because neither group may move the other. */
 function splitUnits({ groups, contents }: SplitFiles, split: SplitOptions): FileSplit {
-  return groups ? splitGroupsIndependently(groups, split) : splitFilesIndependently(contents, split, 0)
+  return groups ? splitGroupsIndependently(groups, split) : splitByDraw(contents, split)
 }
 
 function splitSingleFiles(files: SplitFiles, split: SplitOptions, trained: Float64Array): FileSplit {
@@ -57,11 +55,7 @@ function splitSingleFiles(files: SplitFiles, split: SplitOptions, trained: Float
   const count = names.length
   const classes = labels && isOneClassEach(labels, count) ? labels : undefined
   if (split.kind === HoldoutSplit.STRATIFIED && !classes) throw notClassesError(path)
-  const byName = splitByName({ ...files, classes }, split, trained)
-  if (!split.independent) return byName
-  // A folder that met minRows with the split by name must still meet it.
-  const countForMinRows = Math.max(byName.training.length, count - countHeldOut(count, split.fraction))
-  return { ...splitFilesIndependently(files.contents, split, split.independent.tailSize), countForMinRows }
+  return splitByName({ ...files, classes }, split, trained)
 }
 
 /** Files that are added before a restart can change the draw, so a group stays in training once it has been there. */

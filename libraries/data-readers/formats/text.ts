@@ -2,7 +2,6 @@
 import { readTextChunks } from './text-chunks.ts'
 import type { DetectedFormat } from '../table/detected-format.ts'
 import { toNotesField } from '../table/notes.ts'
-import { warnUncovered } from '../table/report.ts'
 import type { Rows } from '../table/table.ts'
 import type { Limits, TableSettings } from '../table/settings.ts'
 import { ManyShortRowsError } from './csv/short-rows.ts'
@@ -85,14 +84,11 @@ async function readOnce(
     reader.read(attempt.hasReturnsAsSpaces ? withReturnsAsSpaces(chunk) : chunk, total)
   }
   const rows = await (reader ?? new CsvReader(settings, limits.maximumRows)).end()
-  const table: Rows = {
+  return {
     ...rows,
     detected: [{ format: 'JSON lines', ...wrapping, ...rows.detected?.[0] }],
     ...(attempt.hasReturnsAsSpaces && toNotesField([RETURNS_AS_SPACES, ...(rows.notes ?? [])])),
   }
-  return attempt.hasReturnsAsSpaces || attempt.allowsZeros
-    ? warnUncovered(table, 'strayBytes', settings)
-    : table
 }
 
 function countBroken({ skipped }: Rows): number {

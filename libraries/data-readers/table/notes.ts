@@ -1,7 +1,7 @@
 // Notes are warnings about what a reader guessed or may have misread. They leave the node, so they must not quote
 // cells, file names, or column names that are not in the manifests.
 import { UNCOVERED } from '#federation/privacy/uncovered.ts'
-import { type DataReport, MAX_NOTES } from '#federation/wire/reports/data-report.ts'
+import { MAX_NOTES } from '#federation/wire/reports/data-report.ts'
 
 /** A note is only a text, unless some code must recognize it. */
 export type Note = string | DetailedNote
@@ -17,11 +17,6 @@ interface DetailedNote {
 }
 
 export type Gap = keyof typeof UNCOVERED
-
-/** A report before it leaves the node. `uncovered` repeats the notes that warn of a gap in a guarantee. */
-export type LocalReport = DataReport & { readonly uncovered?: readonly Note[] }
-
-export const toSentReport = ({ uncovered: _local, ...report }: LocalReport): DataReport => report
 
 export const toDetailed = (note: Note): DetailedNote => (typeof note === 'string' ? { text: note } : note)
 
@@ -42,11 +37,6 @@ export function prefixNote(title: string, note: Note): Note {
 export function listUncovered(notes: readonly Note[]): Note[] {
   const gaps = new Set(notes.map((note) => toDetailed(note).gap))
   return (Object.keys(UNCOVERED) as Gap[]).filter((gap) => gaps.has(gap)).map(noteGap)
-}
-
-export function toReportedNotes(notes: readonly Note[]): Pick<LocalReport, 'notes' | 'uncovered'> {
-  const uncovered = notes.filter((note) => toDetailed(note).gap)
-  return { notes: getNoteTexts(notes), ...(uncovered.length > 0 && { uncovered }) }
 }
 
 /** Returns a `notes` field to spread into a table, truncated to MAX_NOTES. Empty if there are no notes. */

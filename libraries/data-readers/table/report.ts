@@ -2,25 +2,12 @@
 import { type Skipped, sumSkipped } from '#federation/wire/reports/skipped.ts'
 
 import type { DetectedFormat } from './detected-format.ts'
-import { type Gap, type Note, noteGap, toNotesField } from './notes.ts'
-import type { RowKeySettings } from './row-keys.ts'
+import { type Note, toNotesField } from './notes.ts'
 
 export interface ReadReport {
   readonly skipped?: Skipped | undefined
   readonly notes?: readonly Note[] | undefined
   readonly detected?: readonly DetectedFormat[] | undefined
-}
-
-/**
- * Under a Rows guarantee, adds the warning that some lines have decided how others are read. With a protected unit, only
- * lines of the same group can do so.
- */
-export function warnUncovered<T extends ReadReport>(
-  table: T,
-  gap: Gap,
-  { independentRows, protectedUnit }: Pick<RowKeySettings, 'independentRows' | 'protectedUnit'>,
-): T {
-  return independentRows && !protectedUnit ? withReport(table, { notes: [noteGap(gap)] }) : table
 }
 
 export function noteCutLists<T extends ReadReport & { readonly cutLists?: number }>(table: T): T {

@@ -22,11 +22,9 @@ export interface RowKeySettings {
   readonly person?: readonly string[] | undefined
   readonly where?: Where | undefined
   /**
-   * Set under a Rows guarantee. Whether and how a line is used then depends only on that line and the header. Other
-   * lines can only make the read fail, unless the table has a note from `UNCOVERED`.
+   * Set under a Rows guarantee. Whether and how a line is used then depends only on the header and on the lines of its
+   * own unit, unless the table has a note from `UNCOVERED`. No cell makes the read fail, and there may be no unit at all.
    */
-  readonly independentRows?: boolean | undefined
-  /** Comes with `independentRows`. No cell then makes the read fail, no unit decides about another, and there may be none. */
   readonly protectedUnit?: ProtectedUnit | undefined
   /** The data set's markers of missing values. */
   readonly missing?: readonly (string | number)[] | undefined
@@ -43,8 +41,8 @@ export interface RowKeys extends Partial<TimeKeys> {
 }
 
 /** Whether not even the rows of one group may be compared with each other. */
-export function keepsRowsApart({ independentRows, protectedUnit }: RowKeySettings): boolean {
-  return independentRows === true && !protectedUnit?.groupBy
+export function keepsRowsApart({ protectedUnit }: RowKeySettings): boolean {
+  return protectedUnit !== undefined && !protectedUnit.groupBy
 }
 
 export function listKeyColumns({

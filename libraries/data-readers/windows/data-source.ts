@@ -6,7 +6,7 @@ import { readFiles } from '../files/read.ts'
 import { MismatchError, NoRowsError, UnreadableError } from '../table/errors.ts'
 import { KeyColumn } from '../table/key-column.ts'
 import { LongCells, type LongForm } from './long-form.ts'
-import { noteCutLists, warnUncovered, withReport } from '../table/report.ts'
+import { noteCutLists, withReport } from '../table/report.ts'
 import { GroupNumbers } from '../table/row-keys.ts'
 import type { ClockChange } from '../table/time-columns.ts'
 
@@ -62,10 +62,7 @@ export class DataSource {
       const start = files.at(-1)?.end ?? 0
       files.push({ start, end: start + rows.rows, timeFormat: rows.timeFormat })
       for (const { row, shift } of changes) clockChanges.push({ row: start + row, shift })
-      if (!hasGuessedMinutes) return rows
-      return settings.protectedUnit
-        ? withReport(rows, { notes: [SHORT_TIMES] })
-        : warnUncovered(rows, 'shortTimes', settings)
+      return hasGuessedMinutes && settings.protectedUnit ? withReport(rows, { notes: [SHORT_TIMES] }) : rows
     }
     const table = await readFiles(this.#path, settings, {
       limits: this.#limits,

@@ -6,7 +6,7 @@ import type { Rows } from '../table/table.ts'
 import { MismatchError, UnreadableError } from '../table/errors.ts'
 import { quote } from '../table/diagnosis.ts'
 import { LONG_WIDTH, TAG, UNUSED } from './long-form.ts'
-import { warnUncovered, withReport } from '../table/report.ts'
+import { withReport } from '../table/report.ts'
 import { forEachAdjacentPair, sortRows } from './row-order.ts'
 import type { RawTable, DataSource, SourceSettings } from './data-source.ts'
 import { CLOCK_NUMBERS } from '../table/time-columns.ts'
@@ -84,12 +84,8 @@ async function readWithTimes(
 }
 
 async function checkDates(source: DataSource, raw: RawTable, settings: SourceSettings): Promise<RawTable> {
-  const isSplit = repeatsDates(raw.table)
-  // One sample can also prevent the guess, so a Rows guarantee warns whenever the column could be used.
-  const joined = isSplit || settings.independentRows ? await readWithTimeOfDay(source, settings) : undefined
-  const chosen =
-    isSplit && joined && !hasClockNumbers(joined) ? joined : await checkNumericTimes(source, raw, settings)
-  return joined ? { ...chosen, table: warnUncovered(chosen.table, 'timeOfDay', settings) } : chosen
+  const joined = repeatsDates(raw.table) ? await readWithTimeOfDay(source, settings) : undefined
+  return joined && !hasClockNumbers(joined) ? joined : await checkNumericTimes(source, raw, settings)
 }
 
 /** Such a column may contain ordinary numbers, so it is not taken for the times of day. */
@@ -106,7 +102,7 @@ async function checkNumericTimes(
   if (time?.format === 'Auto' && looksCompact(raw)) {
     const compact = await source.read({ ...settings, time: { ...time, format: 'Compact' } })
     return addNote(
-      { ...compact, table: warnUncovered(compact.table, 'compactTimes', settings) },
+      compact,
       `column ${quote(time.column)} is read as yyyymmddhh, not as Unix time; set time.format to Compact or Seconds to make this explicit`,
     )
   }

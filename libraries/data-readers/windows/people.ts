@@ -88,7 +88,7 @@ export async function countFilteredPeople(
         () => ({ what: '', remedies: [] }),
       ),
   )
-  const ids = { groupBy: person, person, extraKeys, independentRows: true, protectedUnit: {} }
+  const ids = { groupBy: person, person, extraKeys, protectedUnit: {} }
   const listRows = async (where?: SourceSettings['where']) => {
     const raw = await source.read({ ...layout, ...ids, where })
     const people = identifyPeople(raw)

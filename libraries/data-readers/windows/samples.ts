@@ -44,7 +44,6 @@ export interface SampleSettings extends LabelEncoding, GroupIds {
   readonly featureColumns?: readonly string[] | undefined
   readonly optionalColumns?: readonly string[] | undefined
   readonly weightColumn?: string | undefined
-  readonly independentRows?: boolean | undefined
   readonly protectedUnit?: ProtectedUnit | undefined
   /** Whether a random split holds out whole groups. */
   readonly splitsGroups?: boolean | undefined

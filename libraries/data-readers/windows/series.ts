@@ -3,7 +3,6 @@ import type { Rows } from '../table/table.ts'
 import { MismatchError } from '../table/errors.ts'
 import { checkFiltered, minimumError } from '../table/row-filter.ts'
 import { keepsRowsApart } from '../table/row-keys.ts'
-import { warnUncovered } from '../table/report.ts'
 import { resolveClockChanges } from './clock-changes.ts'
 import { dropRows } from './drop-rows.ts'
 import { dropDuplicates } from './duplicates.ts'
@@ -125,9 +124,7 @@ function reconcileKeys(raw: RawTable, settings: SeriesSettings, isSeries: boolea
   const changes = longForm
     ? raw.clockChanges.filter(({ row }) => getTag(grouped, row) !== UNUSED)
     : raw.clockChanges
-  const noted = grouped === raw.table ? grouped : warnUncovered(grouped, 'groupSpelling', settings)
-  const timed = resolveClockChanges(noted, changes, { getSeries, needsOrder })
-  return changes.length > 0 ? warnUncovered(timed, 'clockChange', settings) : timed
+  return resolveClockChanges(grouped, changes, { getSeries, needsOrder })
 }
 
 function checkLongForm({ longForm, featureColumns, time }: SeriesSettings): void {

@@ -85,7 +85,7 @@ const RowsSettings = z.strictObject({
   metricNoiseMultiplier: noiseMultiplier,
   /** Clipping norm of the gradient of one sample, or of one group. */
   maximumNorm: norm,
-  /** Treats every node like one of this size. */
+  /** Only in stored plans and accounts; see min-rows.ts. */
   minRows: BOUNDS.minRows.optional(),
   /** Every node samples at this rate and divides by `batchSize`, so a large node takes larger steps. */
   samplingRate: BOUNDS.samplingRate.optional(),
@@ -97,7 +97,7 @@ const RowsSettings = z.strictObject({
   holdoutFraction: z.number().gt(0).lt(1),
   split: z.enum(['Tail', 'Random']),
   seed: z.int().min(0),
-  /** No row decides how another is read or split. Absent in campaigns that started under release 0.3.0. */
+  /** No row decides how another is read or split. Only a guarantee with `minRows` may lack this, which changes its cost. */
   independentRows: z.literal(true).optional(),
 })
 
@@ -113,7 +113,7 @@ export type RowsGuarantee = z.infer<typeof RowsGuarantee>
 export const Guarantee = z.discriminatedUnion('type', [NodesGuarantee, RowsGuarantee])
 export type Guarantee = z.infer<typeof Guarantee>
 
-/** All nodes take the same steps. With minRows, they sample at the rate of the smallest allowed node or a lower one. */
+/** All nodes take the same steps. A guarantee with minRows is accounted at the rate of a node of that size. */
 export function getSampling({
   batchSize,
   epochs,
@@ -158,17 +158,4 @@ export function readProtection(json: string): Protection {
   const result = Protection.safeParse(JSON.parse(json))
   if (result.success) return result.data
   throw new RangeError(`protection settings: ${z.prettifyError(result.error)}`)
-}
-
-/** Stands in for a node's number of held-out samples, which is not released: that of a node with minRows. */
-export function getNominalHeldOut({
-  minRows = 0,
-  holdoutFraction,
-  split,
-  independentRows,
-}: RowsGuarantee): number {
-  const expected = (minRows * holdoutFraction) / (1 - holdoutFraction)
-  // A drawn number varies, and a shortfall would lower the metric. Two standard deviations make that rare.
-  const margin = independentRows && split === 'Random' ? 2 * Math.sqrt(minRows * holdoutFraction) : 0
-  return Math.max(1, Math.floor(Math.max(expected - margin, expected / 2)))
 }

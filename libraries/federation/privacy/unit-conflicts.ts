@@ -1,9 +1,9 @@
-// The settings that a Rows guarantee with a sampling rate rules out, because one unit could change another's samples.
+// The settings that a Rows guarantee rules out, because one unit could change another's samples.
 // The operator checks the manifests with this, and a node checks its configuration again. Pure.
 import { maySkipRows } from './uncovered.ts'
 import { areSameColumns } from './unit.ts'
 
-/** What a Rows guarantee with a sampling rate protects: a group, or without `groupBy` a row. */
+/** What a Rows guarantee protects: a group, or without `groupBy` a row. */
 export interface ProtectedUnit {
   readonly groupBy?: readonly string[] | undefined
 }

@@ -7,8 +7,7 @@ export const FAILURE_REASONS = {
     'The data set cannot be read on the node: the file is missing, too large or in an unknown format, a cell is not a finite number, or a sensor has no readings yet.',
   DatasetMismatch:
     "The data set does not fit the model: the number of feature or label columns differs, labels are outside the loss's range, or there are too few rows to hold some out.",
-  DatasetTooSmall:
-    "The node has fewer training samples than `privacy.guarantee.rows.minRows`, or than a site's `require.minCount`.",
+  DatasetTooSmall: "The node has fewer training samples than a site's `require.minCount`.",
   DatasetNotProtected:
     'A `Rows` guarantee cannot cover the data set. For example, the data set keeps growing, it changed during the campaign, or several samples share a row. The message gives the cause.',
   AssignmentRejected:

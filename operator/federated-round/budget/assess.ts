@@ -116,9 +116,7 @@ function reserve(observed: Observation, state: CampaignState, budgets: readonly 
   // The guarantee is unreachable, which fails the campaign.
   if (!fresh) return { condition: undefined, mayProceed: false, reservations: [] }
   const demands = budgets.map((budget) => {
-    const { closed: _reopened, ...stored } = findEntry(budget.ledger, campaign.uid) ?? fresh
-    // An older release may have reserved rounds for a campaign that now starts with a newer revision.
-    const entry = state.known || stored.spent > 0 ? stored : { ...stored, mechanism: fresh.mechanism }
+    const { closed: _reopened, ...entry } = findEntry(budget.ledger, campaign.uid) ?? fresh
     return measure(budget, syncWithHub(entry, state), (synced) =>
       countWanted(synced, state, getRounds(campaign.spec)),
     )

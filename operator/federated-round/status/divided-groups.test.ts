@@ -9,7 +9,7 @@ const time = { column: 'day', format: 'Auto', timeZone: 'UTC' } as const
 
 it.each([
   { spec: Nodes, dataset: { groupBy }, want: 'set evaluation.split to Groups' },
-  { spec: Rows, dataset: { groupBy }, want: 'privacy.guarantee.rows.groupBy and samplingRate' },
+  { spec: Rows, dataset: { groupBy }, want: 'privacy.guarantee.rows.groupBy' },
   { spec: withSamplingRate({ groupBy }), dataset: { groupBy } },
   { spec: { ...Nodes, evaluation: { split: 'Random' } }, dataset: { groupBy, time }, want: 'to Groups' },
   { spec: { ...Nodes, evaluation: { split: 'Groups' } }, dataset: { groupBy } },

@@ -20,7 +20,7 @@ export function checkPrivateGroups({
   if (!mayDivide) return undefined
   const remedy =
     spec.privacy.guarantee?.type === 'Rows'
-      ? 'protect whole groups with privacy.guarantee.rows.groupBy and samplingRate, or keep one row per group'
+      ? 'protect whole groups with privacy.guarantee.rows.groupBy, or keep one row per group'
       : 'set evaluation.split to Groups'
   return {
     reason: 'GroupsDivided',

@@ -11,7 +11,7 @@ import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.
 import { getRevision } from '../hub-support.ts'
 import { getPool } from '../participants/pool.ts'
 import { findSettingsConflict } from '../privacy-conflicts.ts'
-import { checkChangingGroups, checkNoise, checkRowsCovered } from '../privacy-warnings.ts'
+import { checkChangingGroups, checkNoise } from '../privacy-warnings.ts'
 import { findLastDoneRound } from '../progress.ts'
 import type { Observation } from '../types.ts'
 
@@ -74,17 +74,4 @@ export function checkGroups(observed: Observation): { reason: Reason; message: s
   if (changedIn !== undefined) return campaignProblem('MembersChanged', changedIn)
   const message = spec.privacy && checkChangingGroups(spec, getPool(observed).length)
   return message === undefined ? undefined : { reason: 'GroupsChange', message }
-}
-
-export function checkCoverage({
-  campaign,
-  model,
-  profiles,
-}: Observation): { reason: Reason; message: string } | undefined {
-  const message = checkRowsCovered(
-    campaign.spec,
-    model?.data,
-    profiles.flatMap(({ spec }) => spec.datasets),
-  )
-  return message === undefined ? undefined : { reason: 'RowsNotIndependent', message }
 }

@@ -23,7 +23,6 @@ const WARNED = { status: { conditions: [{ ...earlier, message: 'earlier', lastTr
 it.each<Case>([
   {},
   { spec: Nodes },
-  { spec: Rows, want: 'under a Rows guarantee' },
   { spec: { ...Rows, ...RANDOM }, b: OLDER },
   { spec: RANDOM },
   { spec: RANDOM, b: OLDER, want: 'hold out no row that an earlier version trained on' },

@@ -12,19 +12,11 @@ export function checkRetrainingSplit(observed: Observation): Problem | undefined
   const { retrains, spec, status } = observed.campaign
   if (!retrains || !getCampaignType(spec).usesReaders || spec.evaluation.holdoutFraction === 0)
     return undefined
-  const message = describeSettings(observed) ?? describeOlderNodes(observed)
+  const message = describeOlderNodes(observed)
   if (message !== undefined) return { reason, message }
   // A pod that has left is no longer reported, but its rounds still count.
   const earlier = status?.conditions?.find((condition) => condition.reason === reason)
   return earlier && { reason, message: earlier.message }
-}
-
-function describeSettings(observed: Observation): string | undefined {
-  const { evaluation, privacy } = observed.campaign.spec
-  // Under Rows, a Random split draws each row by its own values.
-  return privacy?.guarantee?.type === 'Rows' && evaluation.split === 'Tail' && needsBlocks(observed)
-    ? 'under a Rows guarantee, this retraining holds out all the newest rows and does not train on them; to train on them, set evaluation.split of the original to Random'
-    : undefined
 }
 
 function describeOlderNodes(observed: Observation): string | undefined {

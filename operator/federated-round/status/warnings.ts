@@ -40,7 +40,7 @@ import { checkPrivateGroups } from './divided-groups.ts'
 import { checkOutdatedPods } from './edits.ts'
 import { checkEvaluatedModel } from './evaluated-model.ts'
 import { checkHeldOut } from './held-out.ts'
-import { checkCoverage, checkGroups, checkNoiseLevel } from './privacy.ts'
+import { checkGroups, checkNoiseLevel } from './privacy.ts'
 import { adviseOnLearning } from './remedies.ts'
 import { checkRetrainingSplit } from './retraining-split.ts'
 import { listFlaws } from './statistics.ts'
@@ -88,7 +88,6 @@ export function buildWarnings(
     CompiledCleanly: checkCompiler(observed),
     NoiseTolerable: checkNoiseLevel(observed),
     UpdatesHidden: checkGroups(observed),
-    GuaranteeApplies: checkCoverage(observed),
     FitsMemory: checkLimits(observed, isComplete),
     SpecApplied: checkOutdatedPods(observed),
     StatisticsComplete:

@@ -59,7 +59,6 @@ export interface ModelDataConfig extends MediaSettings {
   /** Selects the Groups split. Older pods reject it. */
   splitsGroups?: true
   /** Set only by commands that read the data themselves, for a campaign with a Rows guarantee. */
-  independentRows?: true | undefined
   protectedUnit?: { readonly groupBy?: readonly string[] | undefined } | undefined
   /** The label arrives later, in another data set for the same device. */
   later?: NonNullable<Output['later']>

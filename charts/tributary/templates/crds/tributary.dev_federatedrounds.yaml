@@ -1190,7 +1190,7 @@ spec:
                           fieldPath: .type
                     epochs:
                       default: 1
-                      description: "Number of passes over a node's training samples in each round. With a privacy guarantee of type Rows, one pass is 1 / samplingRate steps. If the guarantee has minRows instead of samplingRate, one pass uses minRows samples. Default: 1."
+                      description: "Number of passes over a node's training samples in each round. With a privacy guarantee of type Rows, one pass is 1 / samplingRate steps. Default: 1."
                       type: integer
                       minimum: 1
                       maximum: 1000
@@ -1901,13 +1901,13 @@ spec:
                               exclusiveMinimum: true
                               maximum: 1000000000
                             samplingRate:
-                              description: Share of a node's samples (or groups) that each training step uses. A round has training.epochs / samplingRate steps. A node with more samples changes the model more, because every node divides the sum of a step's gradients by the same training.batchSize. Set either this field or minRows. With samplingRate, a node needs no minimum number of samples.
+                              description: Share of a node's samples (or groups) that each training step uses. A round has training.epochs / samplingRate steps. A node with more samples changes the model more, because every node divides the sum of a step's gradients by the same training.batchSize. A node needs no minimum number of samples. Required.
                               type: number
                               minimum: 0
                               exclusiveMinimum: true
                               maximum: 1
                             groupBy:
-                              description: Columns that identify a group of rows, such as a patient's ID. The guarantee then protects all of a group's rows on a node, instead of one row. The campaign's metric becomes a mean over groups. List the same columns as in the data set's groupBy, and set samplingRate too.
+                              description: Columns that identify a group of rows, such as a patient's ID. The guarantee then protects all of a group's rows on a node, instead of one row. The campaign's metric becomes a mean over groups. List the same columns as in the data set's groupBy.
                               minItems: 1
                               maxItems: 8
                               type: array
@@ -1917,19 +1917,19 @@ spec:
                                 maxLength: 256
                               x-kubernetes-list-type: atomic
                             minRows:
-                              description: Number of training samples that every node must have, not counting held-out ones. The noise is calibrated for this number. A node with fewer samples fails with DatasetTooSmall. A higher value needs less noise. This field is an older alternative to samplingRate.
+                              description: "Rejected, because it can reveal more than its epsilon states: a campaign with this field fails with PrivacyConflict. Use samplingRate. The schema accepts the field only so that finished campaigns can be restored from a backup."
                               type: integer
                               minimum: 2
                               maximum: 1000000000
                           x-kubernetes-validations:
-                            - rule: has(self.samplingRate) != has(self.minRows)
-                              message: set either samplingRate, such as 0.15, or minRows
+                            - rule: has(self.samplingRate) || has(self.minRows)
+                              message: set samplingRate, such as 0.15
+                            - rule: "!has(self.minRows) || !(has(self.samplingRate) || has(self.groupBy))"
+                              message: "minRows is not supported: remove it, and use samplingRate"
+                              fieldPath: .minRows
                             - rule: "!has(self.samplingRate) || self.samplingRate >= 0.0001"
                               message: samplingRate must be at least 0.0001
                               fieldPath: .samplingRate
-                            - rule: "!has(self.groupBy) || has(self.samplingRate)"
-                              message: groupBy needs samplingRate in place of minRows
-                              fieldPath: .groupBy
                           description: Settings for type Rows.
                       required:
                         - type
@@ -2961,16 +2961,7 @@ spec:
                 - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Rows' || (!has(self.personalization) || self.personalization.type != 'Ditto')"
                   message: "Ditto reports the metrics of a model trained without noise, which guarantee type Rows does not cover: use LocalParameters"
                   fieldPath: .personalization.type
-                - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Rows' || (!has(self.privacy.guarantee.rows) || !has(self.privacy.guarantee.rows.minRows) || !has(self.training) || self.privacy.guarantee.rows.minRows >= 2 * self.training.batchSize)"
-                  message: "minRows must be at least twice training.batchSize, so that batches are samples of the rows: raise it, or lower batchSize"
-                  fieldPath: .privacy.guarantee.rows.minRows
-                - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Rows' || ((has(self.privacy.guarantee) && has(self.privacy.guarantee.rows) && has(self.privacy.guarantee.rows.samplingRate)) || self.evaluation.split != 'Stratified')"
-                  message: "with Stratified, one row's label moves other rows between training and evaluation, which guarantee type Rows does not cover: use Random or Tail"
-                  fieldPath: .evaluation.split
-                - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Rows' || ((has(self.privacy.guarantee) && has(self.privacy.guarantee.rows) && has(self.privacy.guarantee.rows.samplingRate)) || self.evaluation.split != 'Groups')"
-                  message: "with Groups, one row can move a whole group between training and evaluation, which guarantee type Rows does not cover: use Random or Tail"
-                  fieldPath: .evaluation.split
-                - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Rows' || (!(has(self.privacy.guarantee) && has(self.privacy.guarantee.rows) && has(self.privacy.guarantee.rows.samplingRate)) || self.evaluation.split == 'Random')"
+                - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Rows' || (self.evaluation.split == 'Random' || (!(has(self.privacy.guarantee) && has(self.privacy.guarantee.rows) && has(self.privacy.guarantee.rows.samplingRate)) && self.evaluation.split == 'Tail'))"
                   message: "with this split, one row can decide whether others are held out, which rows.samplingRate does not cover: use Random; with rows.groupBy it keeps groups whole"
                   messageExpression: "'\"' + self.evaluation.split + '\": with this split, one row can decide whether others are held out, which rows.samplingRate does not cover: use Random; with rows.groupBy it keeps groups whole'"
                   fieldPath: .evaluation.split
@@ -3002,7 +2993,7 @@ spec:
                 - rule: "!has(self.privacy) || !has(self.privacy.secureAggregation) || (self.completion.minUpdates >= self.privacy.secureAggregation.minMembers)"
                   message: completion.minUpdates must be at least privacy.secureAggregation.minMembers (default 5), or a round could start without enough nodes for a group
                   fieldPath: .completion.minUpdates
-                - rule: "!has(self.privacy) || !has(self.privacy.secureAggregation) || (has(self.aggregation.maxSamples) || (has(self.privacy.guarantee) && self.privacy.guarantee.type == 'Nodes') || (has(self.privacy.guarantee) && has(self.privacy.guarantee.rows) && has(self.privacy.guarantee.rows.samplingRate)))"
+                - rule: "!has(self.privacy) || !has(self.privacy.secureAggregation) || (has(self.aggregation.maxSamples) || has(self.privacy.guarantee))"
                   message: "secureAggregation encodes weights as a share of aggregation.maxSamples: set it to the samples of your largest node, or use guarantee type Nodes"
                   fieldPath: .aggregation.maxSamples
                 - rule: "!has(self.privacy) || !has(self.privacy.secureAggregation) || (!has(self.aggregation.maxSamples) || self.aggregation.maxSamples <= 1000000)"

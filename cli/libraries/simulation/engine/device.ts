@@ -199,8 +199,8 @@ export class Device {
     const guarantee = this.#context.protection?.guarantee
     const ordinary = epochs * batches(rows - heldOut)
     if (guarantee?.type !== 'Rows') return (value.graphs?.personalManifest ? 2 : 1) * ordinary
-    // With a sampling rate, the steps of a large node have more samples than a batch.
-    return Math.max(getSampling(guarantee).stepsPerRound, guarantee.samplingRate ? ordinary : 0)
+    // The steps of a large node have more samples than a batch.
+    return Math.max(getSampling(guarantee).stepsPerRound, ordinary)
   }
 
   async #onWorkDone(running: Running, outcome: Outcome): Promise<void> {

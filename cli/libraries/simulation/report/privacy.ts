@@ -12,7 +12,6 @@ import { formatNumber } from './units.ts'
 const SEEDED =
   'The noise follows from the seed in fleet.yaml: try other seeds to see how much it matters. Simulated results, ' +
   'including saved models, have no guarantee.'
-const MORE_NOISE = '. The noise grows with the norm, so also try it with a lower learning rate'
 const KEEP_NORM = '. With rows.samplingRate that is usual: tune the learning rate before the norm'
 const MASKING = 'Secure aggregation is simulated without the time and bytes of keys, shares and masking.'
 
@@ -61,7 +60,7 @@ function describeRange({ round: { spec }, mostSamples }: RunResult): string[] {
 }
 
 function describeClipping({ round, gradientNorms = [] }: RunResult): string[] {
-  const { maximumNorm: norm, samplingRate, groupBy } = { ...round.spec.privacy?.guarantee?.rows }
+  const { maximumNorm: norm, groupBy } = { ...round.spec.privacy?.guarantee?.rows }
   if (norm === undefined || gradientNorms.length === 0) return []
   const sorted = Float64Array.from(gradientNorms).sort()
   const clipped = sorted.filter((each) => each > norm).length
@@ -69,8 +68,8 @@ function describeClipping({ round, gradientNorms = [] }: RunResult): string[] {
   const suggested = Number((sorted[Math.floor(SUGGESTED_QUANTILE * sorted.length)] ?? 0).toPrecision(2))
   // A norm of 0 is invalid, and one within a factor of two is not worth another run.
   if (suggested === 0 || Math.abs(Math.log2(suggested / norm)) < 1) return [`    ${share}`]
-  if (samplingRate !== undefined && suggested > norm) return [`    ${share}${KEEP_NORM}`]
-  return [`    ${share}; try ${suggested}, which would clip 10 %${suggested > norm ? MORE_NOISE : ''}`]
+  if (suggested > norm) return [`    ${share}${KEEP_NORM}`]
+  return [`    ${share}; try ${suggested}, which would clip 10 %`]
 }
 
 type Completed = RunResult & { readonly final: FinalResult }

@@ -1,5 +1,5 @@
 // Answers whether federating helped in a completed campaign, for `run` and `simulate`.
-import { getRowsOptions } from '#data-readers/row-protection.ts'
+import { getRowsSettings } from '#data-readers/row-protection.ts'
 import { resolveGraphFiles } from '#edge-agent/trainer/participant/graph-files.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { findFinishedRound, findNewestResults } from '#federation/coordinator/summary/finished-rounds.ts'
@@ -180,7 +180,7 @@ function getSettings(
       manifest: blobs.path(start?.graphs.manifest.digest ?? ''),
       parameters: blobs.path(result?.parameters.digest ?? ''),
     },
-    split: { fraction, kind, seed, ...getRowsOptions(guarantee?.type === 'Rows' ? guarantee : undefined) },
+    split: { fraction, kind, seed, ...getRowsSettings(guarantee?.type === 'Rows' ? guarantee : undefined) },
     minimumSamples: settings?.minimumSamples ?? 0,
     // A block has fewer samples than the minimum, but only the scores of whole nodes are shown.
     evaluation: { ...settings, minimumSamples: 0, anomalyQuantile: undefined, storesClassWeights: false },

@@ -30,8 +30,7 @@ export async function labelByMasks(folder: Folder): Promise<LabeledFiles> {
   const pattern = `${directory === undefined ? '' : `${directory}/`}**/*${suffix}.png`
   const masks = await walkFolder(root, pattern, { log: new SkipLog(), signal })
   const partners = findPartners(folder, masks)
-  if (configuration.independentRows && partners.includes(SHARED_MASK))
-    log.notes.unshift(noteGap('sharedMask'))
+  if (configuration.protectedUnit && partners.includes(SHARED_MASK)) log.notes.unshift(noteGap('sharedMask'))
   const indices = listIndices(files.count, (index) => {
     const partner = partners[index] as number
     if (partner < 0) log.addUnlabeled(files.getName(index), 'noMask')

@@ -124,20 +124,19 @@ export async function readLabels(
 /** All reads of a table must have the same rows, so a bad cell becomes NaN. Its file is skipped later. */
 function getUnitSettings({ protectedUnit, featureColumns }: Folder['configuration']): Partial<TableSettings> {
   if (!protectedUnit) return {}
-  return { protectedUnit, independentRows: true, keepsInvalidCells: true, optionalColumns: featureColumns }
+  return { protectedUnit, keepsInvalidCells: true, optionalColumns: featureColumns }
 }
 
 export async function readInputs(
   { read, configuration }: Source,
   extraKeys?: KeyColumn[],
 ): Promise<Rows & FeatureTable> {
-  const { path, featureColumns, optionalColumns, featureCategories, independentRows, padding } = configuration
+  const { path, featureColumns, optionalColumns, featureCategories, padding } = configuration
   const rows = noteCutLists(
     await read({
       featureColumns,
       optionalColumns,
       featureCategories,
-      independentRows,
       padding,
       extraKeys,
       ...getUnitSettings(configuration),

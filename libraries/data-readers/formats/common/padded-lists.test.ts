@@ -134,7 +134,7 @@ describe('padding', () => {
       featureColumns: ['x', 'mask'],
       padding: { x: { size: 2, value: 0, mask: 'mask' } },
       rename: { 'a.ids': 'x' },
-      independentRows: true,
+      protectedUnit: {},
     })
     expect([...table.features.slice(-8)]).toEqual([1, 0, 1, 0, 1, 2, 1, 1])
     expect([table.skipped, table.notes]).toEqual([{ otherMessage: 1 }, undefined])

@@ -105,7 +105,7 @@ export class BadLines {
 
   /** The model's classes decide what is evidence, and under a Rows guarantee they must not choose rows. */
   #isNote(line: SplitLine, layout: Layout): boolean {
-    if (this.#settings.independentRows || !looksLikeNote(line.cells, layout.columns.length)) return false
+    if (this.#settings.protectedUnit || !looksLikeNote(line.cells, layout.columns.length)) return false
     // A row with only a name is owed its reason.
     if (this.#cells.badRows && line.cells.length === layout.columns.length) return false
     return this.#listEvidence(line, layout).every(isBlank)

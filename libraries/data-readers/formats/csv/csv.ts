@@ -64,7 +64,7 @@ export class CsvReader {
     { allowsZeros = false, allowsShortRows = false }: Leniency = {},
   ) {
     this.#breaksAtZeros = !allowsZeros
-    this.#allowsShortRows = allowsShortRows || settings.independentRows === true
+    this.#allowsShortRows = allowsShortRows || settings.protectedUnit !== undefined
     this.#settings = settings
     this.#maximumRows = maximumRows
     this.#keys = new RowKeyReader(settings)
@@ -202,7 +202,7 @@ export class CsvReader {
   }
 
   get #joinsLater(): boolean {
-    return this.#settings.independentRows === true && this.#settings.csv?.header !== undefined
+    return this.#settings.protectedUnit !== undefined && this.#settings.csv?.header !== undefined
   }
 
   /** Several NUL runs in one line indicate two power failures or a binary file. */

@@ -80,7 +80,7 @@ export class HeaderSearch {
     this.#count += 1
     const names = this.#settings.csv?.header
     if (names) return this.#matchDeclared(names, line)
-    if (this.#settings.independentRows) this.#all.push(line)
+    if (this.#settings.protectedUnit) this.#all.push(line)
     if (!this.#isBelowData && COMMENT.test(line.text)) {
       this.#checkComment(line)
       return undefined
@@ -163,7 +163,7 @@ export class HeaderSearch {
 
   /** @param doubt why the header is uncertain */
   #toMatch(header: Header, rows: readonly Line[], doubt?: string): HeaderMatch {
-    const below = this.#settings.independentRows ? this.#all.filter(({ line }) => line > header.line) : rows
+    const below = this.#settings.protectedUnit ? this.#all.filter(({ line }) => line > header.line) : rows
     const notes = [
       ...(doubt ? [noteAtLine(header.line, `is used as the header, although ${doubt}`)] : []),
       ...matchColumns(Object.keys(this.#settings.rename ?? {}), header.cells).notes,

@@ -42,14 +42,13 @@ export function createLayout(
   { firstRow, firstLine, keyColumns, maximumRows }: LayoutOptions,
 ): Layout {
   const { positions, delimiter } = header
-  // If the model does not name its features, a wrong number of columns makes the read fail.
-  const ignoresUnnamed = settings.independentRows && (settings.protectedUnit ?? settings.featureColumns)
+  const ignoresUnnamed = settings.protectedUnit !== undefined
   const columns = trimEmptyColumns(header, ignoresUnnamed ? [] : firstRow)
   const width = (ignoresUnnamed ? header.columns : columns).length
   const roles = assignRoles(columns, { places: positions, keyColumns }, settings)
   const matrix = new Matrix({ features: roles.features.length, labels: roles.labels.length, maximumRows })
   // The scanner accepts a few lines that the slow path skips, and earlier rows decide which path a line takes.
-  const destinations = settings.independentRows
+  const destinations = settings.protectedUnit
     ? undefined
     : planDestinations(columns.length, roles, settings, () => matrix.rows)
   const hasCommas = delimiter !== ',' && firstRow.some((cell) => cell.includes(','))

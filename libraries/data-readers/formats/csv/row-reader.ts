@@ -79,7 +79,7 @@ export class CsvRowReader {
       getValues: ({ cells }) => layout().features.map((role) => this.#read(cells, role)?.value ?? NaN),
       sumsFrom: (row) => layout().matrix.sumsFrom(row),
     }
-    this.#totals = new Totals(sink, settings.independentRows)
+    this.#totals = new Totals(sink, settings.protectedUnit !== undefined)
   }
 
   get delimiter(): Delimiter {
@@ -91,9 +91,9 @@ export class CsvRowReader {
     return cells.length >= (this.#layout?.neededCells ?? 1) && isEmptyRow(cells.slice(length))
   }
 
-  /** With independent rows, a stray quote must not swallow a line that is a row by itself. */
+  /** Under a Rows guarantee, a stray quote must not swallow a line that is a row by itself. */
   wouldHideRow(lines: readonly Line[], joined: string): boolean {
-    if (!this.#settings.independentRows) return false
+    if (!this.#settings.protectedUnit) return false
     const layout = this.#layout ?? this.#createLayout([], 0)
     const read = (text: string) => readUsedCells(splitCells(text, this.delimiter), layout, this.#cells)
     const [last, ...middle] = lines
@@ -201,7 +201,7 @@ export class CsvRowReader {
   }
 
   #mayGrow({ isUnterminated }: Line): boolean {
-    return isUnterminated === true && !this.#settings.independentRows && !this.#cells.badRows
+    return isUnterminated === true && !this.#settings.protectedUnit && !this.#cells.badRows
   }
 
   #keepBadRow(line: SplitLine, layout: Layout): void {

@@ -193,7 +193,7 @@ export class JsonLinesReader {
     const names = columns.fields.map(({ name }) => name)
     const rows = new TypedRows(names, this.#settings, { ...this.#limits, unit: this.#unit })
     this.#table = { known, columns, rows, prepared: rows.preparedColumns }
-    if (this.#settings.independentRows)
+    if (this.#settings.protectedUnit)
       this.#uncovered = checkFields(this.#firstLines, this.#table, this.#settings)
     for (const number of this.#broken) this.#skipBroken(number)
     for (const line of this.#firstLines) this.#add(this.#table, line)

@@ -12,6 +12,7 @@ import {
   parseTransfer,
   type CheckedCampaignPlan,
 } from '../plan/plan.ts'
+import { findPlanFailure } from '../plan/protection.ts'
 import { getZoneMap, withNewestEpochs } from '../plan/zone-map.ts'
 import { EdgeControllers } from '../presence/edge-controllers.ts'
 import { Presence } from '../presence/presence.ts'
@@ -78,6 +79,7 @@ export class Campaign {
     this.lateRule = toLateRule(configuration, plan.lateUpdates)
     this.#sharesBuffer = this.lateRule?.bufferSize !== undefined
     this.#plan = plan
+    this.#failure = findPlanFailure(plan)
     this.#podByNode = indexPodsByNode(plan)
     this.presence = new Presence(new EdgeControllers(directory, () => this.changed()), () => this.#plan)
   }
@@ -94,7 +96,7 @@ export class Campaign {
     const campaign = new Campaign(directory, plan)
     campaign.sent.markPartial()
     campaign.#start = await readRecord(join(directory, 'start.json'), StartRecord)
-    campaign.#failure = await readRecord(join(directory, 'failure.json'), CampaignFailureRecord)
+    campaign.#failure ??= await readRecord(join(directory, 'failure.json'), CampaignFailureRecord)
     await campaign.presence.controllers.load()
     await campaign.rejections.load()
     await campaign.baseScores.load()

@@ -26,7 +26,7 @@ export function reduceEvaluation(plan: ProtectedPlan, result: EvaluationResult):
   const guarantee = getGuarantee(plan)
   const { noisedMetric, ...plain } = result
   if (!guarantee) return plain
-  const { round, parametersDigest, columns, device, heldOutChanged, samples, trainer } = result
+  const { round, parametersDigest, columns, device, heldOutChanged, trainer } = result
   const { name, maximum } = guarantee.metric
   const value = Object.hasOwn(result.metrics, name) ? result.metrics[name] : undefined
   const kept = {
@@ -37,10 +37,7 @@ export function reduceEvaluation(plan: ProtectedPlan, result: EvaluationResult):
     heldOutChanged,
     ...(trainer && { trainer: keepWarnings(trainer) }),
   }
-  if (guarantee.type === 'Rows' && guarantee.samplingRate !== undefined)
-    return { ...kept, samples: noisedMetric ? 1 : 0, metrics: {}, noisedMetric }
-  if (guarantee.type === 'Rows')
-    return { ...kept, samples, metrics: value === undefined ? {} : { [name]: value } }
+  if (guarantee.type === 'Rows') return { ...kept, samples: noisedMetric ? 1 : 0, metrics: {}, noisedMetric }
   // Rejecting a value would tell something about it. A node without one contributes nothing.
   const contribution = value === undefined || Number.isNaN(value) ? 0 : clamp(value, 0, maximum)
   return { ...kept, samples: 1, metrics: { [name]: contribution } }

@@ -3,6 +3,7 @@ import type { StrategyConfiguration } from '#federation/aggregation/configuratio
 import { createStrategy } from '#federation/aggregation/create-strategy.ts'
 import { getPlanType, type TypedPlan } from '#federation/campaign-types.ts'
 import { TransferConfiguration, type UploadCodec } from '#federation/codecs/configuration.ts'
+import { findMinRows } from '#federation/privacy/min-rows.ts'
 import {
   getMasking,
   type Guarantee,
@@ -67,6 +68,12 @@ interface PlanToCheck extends TypedPlan {
 }
 
 type Rule = readonly [isViolated: boolean, path: string, message: string]
+
+/** Such a plan is valid, so that a stored one loads and the operator can end it. A failed campaign hands out no work. */
+export function findPlanFailure(plan: ProtectedPlan): { reason: string; message: string } | undefined {
+  const message = findMinRows(getProtection(plan))
+  return message === undefined ? undefined : { reason: 'PrivacyConflict', message }
+}
 
 /** The size of a compressed update depends on its values, and byte counts are shown without noise. */
 const FIXED_SIZE_CODECS: readonly UploadCodec['type'][] = ['Float32', 'Float16']

@@ -20,21 +20,16 @@ export const ROWS_GUARANTEE: RowsGuarantee = {
   noiseMultiplier: 2,
   metricNoiseMultiplier: 3,
   maximumNorm: 1,
-  minRows: 400,
+  samplingRate: 0.25,
   batchSize: 8,
   epochs: 1,
   holdoutFraction: 0.2,
-  split: 'Tail',
-  seed: 1,
-}
-
-export const RATE_GUARANTEE: RowsGuarantee = {
-  ...ROWS_GUARANTEE,
-  minRows: undefined,
-  samplingRate: 0.25,
   split: 'Random',
+  seed: 1,
   independentRows: true,
 }
+
+export const MIN_ROWS_GUARANTEE: RowsGuarantee = { ...ROWS_GUARANTEE, samplingRate: undefined, minRows: 400 }
 
 export const fixedClipping = (maximumNorm: number): Protection => ({
   clipping: { type: 'Fixed', maximumNorm },
