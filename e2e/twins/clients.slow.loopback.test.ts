@@ -65,7 +65,10 @@ it('passes all checks of schemathesis', async () => {
   })
   onTestFinished(() => api.close())
   // Most generated names exist, so that the checks also see twins.
+  // A parameter that is far too long is rejected with 431, which schemathesis does not expect by default.
   const config = `
+    [checks.negative_data_rejection]
+    expected-statuses = [400, 401, 403, 404, 405, 429, 431, "5xx"]
     [dictionaries]
     namespaces = { values = ["city"] }
     profiles = { values = ["roadside", "tunnel"] }

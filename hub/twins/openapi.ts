@@ -84,12 +84,17 @@ function describeParameters(schema: z.ZodObject, place: 'path' | 'query'): { nam
 }
 
 function describeErrors(reasons: readonly Reason[]): object {
-  return Object.fromEntries(
+  const responses = Object.fromEntries(
     reasons.map((reason) => [
       ERRORS[reason].status,
       { description: ERRORS[reason].when, headers: HEADERS[reason], content: toJsonContent('Failure') },
     ]),
   )
+  // Node.js sends this response itself, before the request reaches a route.
+  return {
+    ...responses,
+    431: { description: 'The URL and the headers are too long. The response has no body.' },
+  }
 }
 
 function describeStream(): object {
