@@ -16,6 +16,7 @@ const ALL = {
   completion: { minUpdates: 3, deadlineSeconds: 300 },
 }
 const CLAIM = { epsilon: 8, delta: 1e-5, maxRounds: 3 }
+/** Rows is absent, because its split hashes a row's weight too. The pod's rows-job.test.ts covers its weights. */
 const CAMPAIGNS = {
   nodes: {
     ...ALL,
@@ -23,14 +24,9 @@ const CAMPAIGNS = {
     privacy: { guarantee: { type: 'Nodes', ...CLAIM } },
   },
   plain: { ...ALL, survey: { minSamples: 2 } },
-  rows: {
-    ...ALL,
-    evaluation: { split: 'Random' },
-    privacy: { guarantee: { type: 'Rows', ...CLAIM, rows: { samplingRate: 0.5 } } },
-  },
 }
 
-/** The weights are powers of two, which round nothing, and so large that DP-SGD clips every gradient. */
+/** The weights are powers of two, which round nothing. */
 async function run(weigh: (file: string, row: number) => number) {
   const folder = await mkdtemp(join(tmpdir(), 'tributary-simulation-'))
   try {
@@ -42,7 +38,7 @@ async function run(weigh: (file: string, row: number) => number) {
       onRound: () => undefined,
       signal: new AbortController().signal,
     })
-    expect(runs.map(({ round }) => round.status?.phase)).toEqual(['Completed', 'Completed', 'Completed'])
+    expect(runs.map(({ round }) => round.status?.phase)).toEqual(['Completed', 'Completed'])
     return Object.fromEntries(runs.map(({ name, rounds }) => [name, rounds[0]]))
   } finally {
     await rm(folder, { recursive: true })
@@ -61,8 +57,8 @@ it.each(Object.keys(CAMPAIGNS))('merges the nodes of campaign %s regardless of t
   expect(unequal[name]).toMatchObject({ parameters: equal[name]?.parameters, samples: equal[name]?.samples })
 })
 
-it.each(['nodes', 'rows'])('releases an unweighted metric under the guarantee of campaign %s', (name) => {
-  expect(unequal[name]?.metrics).toEqual({ accuracy: equal[name]?.metrics['accuracy'] ?? NaN })
+it('releases an unweighted metric under a guarantee', () => {
+  expect(unequal['nodes']?.metrics).toEqual({ accuracy: equal['nodes']?.metrics['accuracy'] })
 })
 
 it("pools the nodes' metrics by weight without privacy, and weighs the test set", () => {
