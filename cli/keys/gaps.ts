@@ -77,10 +77,10 @@ export function describeGaps(key: StoredKey, fleet: Fleet, include = (_: Gap) =>
 }
 
 function findCloudGap({ name, ...key }: StoredKey, { report, published }: Fleet): string | undefined {
-  if (!report) return 'the operator does not answer; it must be running, and of release 0.4.0 or newer'
+  if (!report) return 'the operator does not answer; it must be running'
   if (listIds(name, published[KEY_KINDS[name].bundle]).join() !== key.trusted.map(({ id }) => id).join())
     return 'the operator has not published the keys yet'
-  if (!report.hub) return 'the hub does not answer; it must be running, and of release 0.4.0 or newer'
+  if (!report.hub) return 'the hub does not answer; it must be running'
   const isLoaded =
     name === 'signing'
       ? report.hub.signingKey === key.active.id

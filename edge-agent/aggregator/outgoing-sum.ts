@@ -58,8 +58,7 @@ export class OutgoingSum {
   }
 
   async saveDelivered(delivered: Delivered): Promise<void> {
-    // Version 0.1.0 requires the `to` field, so it is written to keep a downgrade possible.
-    await writeRecord(join(this.#dir, 'delivered.json'), { ...delivered, to: 'hub' })
+    await writeRecord(join(this.#dir, 'delivered.json'), delivered)
   }
 
   async openStore(): Promise<BlobStore> {

@@ -1,5 +1,5 @@
 // Tracks which version of a model each agent has loaded, and persists this in one file. A crash loses the last seconds
-// of reports, and older hubs ignore the file. Both are harmless, because agents report again on reconnect.
+// of reports. That is harmless, because agents report again on reconnect.
 import { join } from 'node:path'
 import * as z from 'zod'
 import { AgentState, type DriftState, type ServedDetails } from '#federation/wire/generated/tributary.ts'
@@ -53,7 +53,7 @@ export interface AgentView {
   readonly receivedVersion?: number | undefined
   /** The last version that the agent has reported as faulty to this process. */
   readonly lastFailedVersion?: number | undefined
-  /** Undefined if the agent has not reported to this hub process yet, or runs an older release. */
+  /** Undefined if the agent has not reported to this hub process yet. */
   readonly details: ServedDetails | undefined
 }
 

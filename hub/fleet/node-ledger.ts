@@ -1,5 +1,5 @@
 // Each node's power and the bytes that it has used, across campaigns and models. The file is written at most every
-// 10 s and on shutdown, so a crash loses no more than that. Older hubs ignore it.
+// 10 s and on shutdown, so a crash loses no more than that.
 import { join } from 'node:path'
 import type { Logger } from 'pino'
 import * as z from 'zod'

@@ -12,7 +12,7 @@ const Deletion = z.object({
   uid: z.string(),
   /** `<namespace>/<name>`; empty if the hub had no record of the model. */
   key: z.string(),
-  /** Digests of the model's newest versions, because agents up to 0.2.0 report no UID. */
+  /** Digests of the model's newest versions, for a node whose manifest has no UID or cannot be verified. */
   digests: z.array(z.string()),
 })
 type Deletion = z.infer<typeof Deletion>

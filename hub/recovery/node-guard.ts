@@ -7,10 +7,10 @@ import { hasVersion, isDisputed, isRecoverable } from './lost-versions.ts'
 /** The installed version of one model on one node. */
 export interface Installed {
   readonly node: string
-  /** 0 if unknown, for example while the serving process of an older agent restarts. */
+  /** 0 if unknown, for example while the serving process restarts. */
   readonly version: number
   readonly digest: string
-  /** Undefined if the agent is release 0.2.0 or older, or the signature is invalid. */
+  /** Undefined if the signature is invalid. */
   readonly stored: StoredVersion | undefined
   /** Whether the version belongs to a deliberately deleted EdgeModel. Computed lazily because it is expensive. */
   readonly isDeleted: () => boolean

@@ -232,8 +232,7 @@ export function describeLoss(
   const remedy = `restore the hub's volume, or add ${missing} to spec.recovery.skipVersions to roll back`
   const stored = recoverable.find(({ manifest }) => manifest.version === missing)
   if (!stored) {
-    const cause =
-      'no connected agent can upload it (this requires an agent newer than 0.2.0 and the same signing key)'
+    const cause = 'no connected agent can upload it (this requires the same signing key)'
     const isSkipped = model.known.reported.skipVersions.includes(missing)
     return `${finding}; ${isSkipped ? 'it will be skipped once an agent has connected and the hub has an older version or the source file' : `${cause}: wait for such an agent, ${remedy}`}`
   }

@@ -5,7 +5,6 @@ import { toDetailReader } from './detail-reader.ts'
 const REF = { namespace: 'city', name: 'traffic' }
 
 it.each([
-  { status: 404, reason: 'PathUnknown', want: 'Outdated', text: 'the operator is too old' },
   { status: 404, reason: 'Http404', want: 'ApiUnavailable', text: 'api.enabled=false' },
   { status: 503, reason: 'ServiceUnavailable', want: 'ApiUnavailable', text: 'cannot reach the operator' },
   { status: 0, reason: 'Timeout', want: 'ApiUnavailable', text: 'the request to the API server failed' },

@@ -118,10 +118,6 @@ const FAILURE_BY_STATUS: Partial<Record<number, DetailFailure>> = {
 
 function throwDetailError(error: unknown): never {
   if (!(error instanceof ApiError)) throw error
-  if (error.reason === 'PathUnknown')
-    throw new DetailError('Outdated', 'the operator is too old to list nodes: upgrade the chart', {
-      cause: error,
-    })
   const failure = isApiMissing(error)
     ? undefined
     : (FAILURE_BY_REASON[error.reason] ?? FAILURE_BY_STATUS[error.status])

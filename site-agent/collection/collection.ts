@@ -40,9 +40,6 @@ export interface CollectionState {
   readonly counts: readonly string[]
 }
 
-const CENTER_OUTDATED = new Refusal(
-  "the center's release is older than 0.6.0, so it offers no campaign on the site's sensors and describes no model for its actuators; the center must be upgraded",
-)
 const AWAITING = new Refusal(
   "the site's owner has not accepted a model's version or change for the actuators",
 )
@@ -94,7 +91,7 @@ export async function planCollection(paths: SitePaths, input: CollectionInput): 
 function planProfile(
   profile: SiteProfile,
   models: readonly (ModelVerdict & { name: string; model: string })[],
-  { orders, report, crash }: CollectionInput,
+  { report, crash }: CollectionInput,
 ): Omit<CollectionState, 'rules' | 'acceptances'> {
   const known = models.flatMap(({ name, facts }) => (facts ? [[name, facts] as const] : []))
   const { mismatches, ...plan } = profile.plan(new Map(known))
@@ -110,7 +107,6 @@ function planProfile(
   return {
     plan,
     problems: new Map<string, unknown>([
-      ['CenterOutdated', orders && !orders.models && CENTER_OUTDATED],
       ['AwaitingAcceptance', questions.length > 0 && AWAITING],
       ['CollectorFailing', failures.length > 0 && failures],
     ]),

@@ -133,7 +133,6 @@ describe("the owner's status", () => {
   const BROKEN = { name: 'pumps', refused: 3, problemReason: 'SourceUnreachable', problemMessage: 'refused' }
 
   it.each([
-    [{ orders: ORDERS }, 'CenterOutdated', 'older than 0.6.0'],
     [{ orders: { ...ORDERS, models: [] } }, 'CollectorFailing', 'study.wear is not served here'],
     [{ orders: offer({ takes: 1 }) }, 'CollectorFailing', 'this release cannot read'],
     [

@@ -38,9 +38,7 @@ function findLogName({ labelsFrom }: Terms['data']): string | undefined {
   if (labelsFrom === undefined) return undefined
   const { dataset, ...others } = parseSettings(Request, labelsFrom)
   if (dataset !== undefined && !('file' in others)) return dataset
-  throw new Refusal(
-    "outputs.later needs a center of release 0.6.0 or later, which names the labels' data set",
-  )
+  throw new Refusal("outputs.later must name the site's data set that has the labels, and no file")
 }
 
 async function locateWithLog(policy: DatasetPolicy, log: LabelLog, reading: Reading): Promise<LocalDataset> {

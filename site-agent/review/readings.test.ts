@@ -125,8 +125,8 @@ describe('a log of labels', () => {
     [{ person: 'pump' }, { table: { ...LAYOUT, where: { pump: ['a'] } } }, 'where must not list "pump"'],
     [{}, { table: { ...LAYOUT, path: '/etc/passwd' } }, 'only the site chooses its paths'],
     [{}, { table: { ...LAYOUT, hostPath: '/etc/passwd' } }, 'does not understand'],
-    [{}, { file: 'other.sqlite' }, 'needs a center of release 0.6.0'],
-    [{}, { dataset: undefined }, 'needs a center of release 0.6.0'],
+    [{}, { file: 'other.sqlite' }, 'must name the site'],
+    [{}, { dataset: undefined }, 'must name the site'],
     [{}, { dataset: 'payroll' }, 'has no data set payroll'],
     [{}, { dataset: 'live' }, 'must give it a sensor too'],
   ])('with the policy %j is refused for %j', async (orders, later, message) => {

@@ -18,7 +18,7 @@ export const ModelUse = z.strictObject({
       calendar: CalendarSettings.optional(),
     })
     .optional(),
-  /** Set if the output has neither one number nor a score per class. An older agent's metadata does not tell. */
+  /** Set if the output has neither one number nor a score per class. */
   output: z.enum(['Anomaly', 'Forecast']).optional(),
 })
 export type ModelUse = z.infer<typeof ModelUse>

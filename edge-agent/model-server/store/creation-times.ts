@@ -12,7 +12,7 @@ import type { ModelStore } from './store.ts'
 import type { ModelName } from './verify.ts'
 
 export interface DatedModel extends ModelName {
-  /** When the EdgeModel was created. Absent if the operator, the hub or the fetcher is of 0.4.0 or older. */
+  /** When the EdgeModel was created. Absent if the hub has not sent it. */
   readonly createdUnixMs?: number | undefined
 }
 

@@ -2,7 +2,6 @@
 // controller.
 import { getPlanType } from '#federation/campaign-types.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
-import type { CountedUpdate } from '#federation/coordinator/campaign/counted-updates.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { isPrivate } from '#federation/coordinator/plan/protection.ts'
 import { isMeasuredLoss } from '#federation/coordinator/plan/measured-loss.ts'
@@ -15,10 +14,7 @@ export function addAttempt(histories: Map<string, NodeHistory>, campaign: Campai
   for (const [node, update] of counted) {
     const loss = isMeasuredLoss(campaign.plan, update.loss) ? update.loss : undefined
     const samples = isPrivate(campaign.plan) ? 1 : update.samples
-    histories.set(
-      node,
-      addDelivery(get(node), { ...update, loss, samples, seconds: getSeconds(campaign, update) }),
-    )
+    histories.set(node, addDelivery(get(node), { ...update, loss, samples, seconds: update.seconds }))
   }
   const findAbsence = createAbsenceFinder(campaign, round)
   for (const node of round.attempt.participants) {
@@ -29,13 +25,6 @@ export function addAttempt(histories: Map<string, NodeHistory>, campaign: Campai
     if (hasFailed) histories.set(node, addFailure(history))
     else histories.set(node, absence ? addAbsence(history, absence) : history)
   }
-}
-
-/** An older edge controller measures no times, so the arrival of its sum stands in for them. */
-function getSeconds({ rounds, startedMs }: Campaign, update: CountedUpdate): number | undefined {
-  if (update.seconds !== undefined || update.through === undefined) return update.seconds
-  const { openedMs = -Infinity } = rounds.get(update.trainedFrom)?.attempt ?? {}
-  return startedMs > openedMs ? undefined : Math.max(0, update.acceptedMs - openedMs) / 1000
 }
 
 function createAbsenceFinder(campaign: Campaign, round: Round): (node: string) => Absence | undefined {

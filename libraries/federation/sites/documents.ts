@@ -51,10 +51,10 @@ const SiteAssignment = z.object({
   isSuspended: z.boolean(),
   /**
    * The campaign is a retraining, which holds out only a part of the approved tail. This is not among the terms, so an
-   * approval covers the copies, and sites of 0.4.0 ignore it.
+   * approval covers the copies.
    */
   retrains: z.boolean().optional(),
-  /** The center's own words. They are not among the terms, which a site of 0.4.0 would then reject. */
+  /** The center's own words. They are not among the terms. */
   purpose: message.optional(),
   /** Parsed later, so that terms of a newer release affect only their own campaign. */
   terms: z.unknown(),
@@ -102,7 +102,7 @@ const DOCUMENTS = {
     probe: SiteProbe.optional(),
     /**
      * Describes the served models for the site's collector. Each `facts` is a ModelFacts, and is validated when used.
-     * The owner need not approve a change to this list. Operators of 0.5.0 and older omit it.
+     * The owner need not approve a change to this list.
      */
     models: z.array(z.object({ namespace: name, name, uid, facts: z.unknown() })).optional(),
   }),
