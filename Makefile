@@ -8,7 +8,7 @@ export PATH := $(CURDIR)/node_modules/.bin:$(PATH)
 # T limits a target to a directory or a file: make test T=operator/kube, make lint T=libraries/federation/wire.
 T ?=
 FOLDERS := $(wildcard libraries crds hub operator edge-agent site-agent cli charts build e2e examples bench)
-GENERATED := version additions crds wire chart cli openapi capabilities
+GENERATED := version additions crds wire chart cli openapi
 LINTS := rules types imports unused format python
 CHECKS := $(LINTS:%=lint-%) $(GENERATED:%=verify-%)
 SUITES := node build/test-runner/main.ts $(if $(T),--path $(T))
@@ -132,9 +132,6 @@ generate-cli: deps
 generate-openapi: deps
 	node build/openapi/main.ts
 	oxfmt docs/reference/twins.openapi.json
-
-generate-capabilities: deps
-	node e2e/compatibility/capabilities/main.ts
 
 verify-%: deps
 	node build/test-runner/verify.ts $*

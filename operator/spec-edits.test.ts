@@ -5,7 +5,6 @@ import * as z from 'zod'
 import { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { ModelState, ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
-import { announce } from '#federation/capabilities/flags.ts'
 import { buildNodeConfig } from './device-profile/agent-access.ts'
 import { decide } from './edge-model/decide.ts'
 import type { DeviceProfile } from './runtime/types.ts'
@@ -85,7 +84,6 @@ function build(edits: Edits, edited?: string): Record<string, unknown> {
 
 function decideModel(edited?: string): unknown {
   const state = ModelState.fromPartial({
-    ...announce('ModelState'),
     phase: Phase.READY,
     versions: [{ version: 1 }],
   })

@@ -1,5 +1,6 @@
 // Starts the operator. Keys and certificates come first, because the hub's pod waits for them.
 import { hostname } from 'node:os'
+import { RELEASE } from '#federation/releases.ts'
 import { parseHubAddress } from '#federation/wire/endpoint.ts'
 import { tokenFromFile } from '#federation/wire/token.ts'
 import { type RunningApi, startApi } from './api/start.ts'
@@ -73,7 +74,9 @@ export async function startOperator(
   const onStreamError = (message: string): void => {
     log.warn({ message }, 'lost the stream of changes from the hub; reconnecting')
   }
-  const hub = createControlClient({ ...connection, random, onStreamError }, () => clock.now())
+  const hub = createControlClient({ ...connection, random, onStreamError, release: RELEASE }, () =>
+    clock.now(),
+  )
   const secret = await ensureCertificateKey(bootstrap)
   const options: OperatorOptions = {
     ...process,

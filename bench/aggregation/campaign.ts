@@ -2,11 +2,13 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { ControlClient } from '#federation/wire/generated/tributary.ts'
+import { applyCampaign, applyModel, getCampaign } from '#hub/testing/control.ts'
 import { RoundState_Phase, type CampaignState } from '#federation/wire/generated/tributary.ts'
 import { HubHttp } from '#federation/wire/transfer/http.ts'
 import { testCertificate, type TestCertificate } from '#federation/wire/testing/certificate.ts'
 import { uploadUpdate } from '#federation/wire/transfer/upload.ts'
-import { call, createClients } from '#hub/testing/clients.ts'
+import { createClients } from '#hub/testing/clients.ts'
 import { operatorToken, podToken } from '#hub/testing/fakes.ts'
 import { CAMPAIGN, campaignPlan } from '#federation/coordinator/testing/plans.ts'
 import { modelPlan } from '#hub/testing/scenario.ts'
@@ -126,7 +128,7 @@ export class BenchHub {
   }
 
   async #open(): Promise<void> {
-    await this.#call('applyModel', modelPlan())
+    await this.#call(applyModel, modelPlan())
     await this.#startRound()
     this.#parameters = computeDigest(new Uint8Array(this.#update.size))
   }
@@ -137,22 +139,25 @@ export class BenchHub {
     if (!planned) throw new Error('the test campaign plan has no round')
     const overrides = { participants: [...this.#nodes], minimumUpdates: this.#nodes.length, rounds: 3 }
     const round = { ...planned, ...overrides, round: this.#round, deadlineSeconds: 3600 }
-    await this.#call('applyCampaign', campaignPlan({ participants, round, evaluationDeadlineSeconds: 1 }))
+    await this.#call(applyCampaign, campaignPlan({ participants, round, evaluationDeadlineSeconds: 1 }))
     await this.#waitForState((state) => state.current?.round === this.#round)
   }
 
   async #state(): Promise<CampaignState> {
-    return (await this.#call('getCampaign', { uid: CAMPAIGN })) as CampaignState
+    return await this.#call(getCampaign, { uid: CAMPAIGN })
   }
 
   async #waitForState(condition: (state: CampaignState) => boolean): Promise<void> {
     while (!condition(await this.#state())) await sleep(50)
   }
 
-  async #call(method: 'applyModel' | 'applyCampaign' | 'getCampaign', request: unknown): Promise<unknown> {
+  async #call<Request, State>(
+    send: (control: ControlClient, request: Request, token: string) => Promise<State>,
+    request: Request,
+  ): Promise<State> {
     const clients = createClients({ port: this.port, authority: this.#keys.authority })
     try {
-      return await call(clients.control[method].bind(clients.control) as never, request, operatorToken)
+      return await send(clients.control, request, operatorToken)
     } finally {
       clients.close()
     }

@@ -9,14 +9,10 @@ import { join } from 'node:path'
 
 import { bundle } from '#build/images/bundle.ts'
 import { formatHubAddress } from '#federation/wire/endpoint.ts'
-import {
-  type CampaignReference,
-  type CampaignState,
-  type Change,
-  RoundState_Phase,
-} from '#federation/wire/generated/tributary.ts'
+import { type CampaignState, type Change, RoundState_Phase } from '#federation/wire/generated/tributary.ts'
 import { testCertificate } from '#federation/wire/testing/certificate.ts'
-import { bearer, call, createClients, type Endpoint } from '#hub/testing/clients.ts'
+import { bearer, createClients, type Endpoint } from '#hub/testing/clients.ts'
+import { applyCampaign, applyModel, getCampaign } from '#hub/testing/control.ts'
 import { agentToken, operatorToken, podToken } from '#hub/testing/fakes.ts'
 import { CAMPAIGN, campaignPlan } from '#federation/coordinator/testing/plans.ts'
 import { modelPlan } from '#hub/testing/scenario.ts'
@@ -156,7 +152,7 @@ export class Tributary {
 
   async #admit(): Promise<void> {
     const { control } = this.#getClients()
-    await call(control.applyModel.bind(control), modelPlan({ servingNodes: [] }), operatorToken)
+    await applyModel(control, modelPlan({ servingNodes: [] }), operatorToken)
   }
 
   async #apply(round?: number): Promise<void> {
@@ -173,7 +169,7 @@ export class Tributary {
       ...this.#workload.plan,
       round: round === undefined ? undefined : { round, ...shared },
     })
-    await call(control.applyCampaign.bind(control), plan, operatorToken)
+    await applyCampaign(control, plan, operatorToken)
   }
 
   /** Watches the hub's changes, as the operator does, until the condition holds. */
@@ -184,11 +180,7 @@ export class Tributary {
     timeout.addEventListener('abort', () => changes.cancel())
     try {
       for await (const _ of changes as AsyncIterable<Change>) {
-        const state = await call<CampaignReference, CampaignState>(
-          control.getCampaign.bind(control),
-          { uid: CAMPAIGN },
-          operatorToken,
-        )
+        const state = await getCampaign(control, { uid: CAMPAIGN }, operatorToken)
         if (state.failureReason !== '') throw new Error(`${state.failureReason}: ${state.failureMessage}`)
         if (condition(state)) return
       }

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { pino } from 'pino'
 import { API_VERSION } from '#crds/common/names.ts'
 import type { Center } from '#e2e/sites/center.ts'
+import { RELEASE } from '#federation/releases.ts'
 import { generateSecret, getPublicKey } from '#federation/privacy/masking/keys.ts'
 import { type Orders, createDocumentSigner, digestValue } from '#federation/sites/documents.ts'
 import { createSiteToken } from '#federation/sites/token.ts'
@@ -66,7 +67,7 @@ export class SimulatedSite {
       const answers = assignments.map(
         ({ uid, terms }) => ({ uid, terms: digestValue(terms), state: 'Accepted' }) as const,
       )
-      const constant = { formatVersion: 1, softwareVersion: 'bench', serves: true } as const
+      const constant = { formatVersion: 1, softwareVersion: RELEASE, serves: true } as const
       link.report(sign('report', { ...constant, serial, answers, problems: [] }))
     }
     link.run().catch(() => agent?.stop())

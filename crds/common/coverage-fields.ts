@@ -7,9 +7,7 @@ export const Coverage = z
     eligible: z.int().min(0).describe('Nodes that match the campaign, whether selected or not.'),
   })
   .optional()
-  .describe(
-    'How many nodes the metrics cover. Omitted if they cover all. A hub of an older release never sets this field.',
-  )
+  .describe('How many nodes the metrics cover. Omitted if they cover all.')
 
 export const CoverageColumn = z
   .string()

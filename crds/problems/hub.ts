@@ -43,9 +43,9 @@ export const HUB_ADVICE = {
     ),
   ),
   HubOutdated: ofHub(
-    warning(
-      'The hub runs an older release than the operator, and cannot do what a spec asks for.',
-      "Finish the chart's upgrade, so that hub and operator run the same image.",
+    critical(
+      'The hub runs another release than the operator, so it gets no new plans. Agents keep serving.',
+      "Finish the chart's upgrade or rollback, so that hub and operator run the same image.",
       'kubectl get statefulset,deployment -n {system} -o wide',
     ),
   ),

@@ -208,10 +208,14 @@ export const PROFILE = {
     advice: HUB_ADVICE.HubUnreachable,
     note: 'Collectors keep running.',
   },
-  HubOutdated: {
-    conditions: { Collecting: 'None', ModelsOffered: 'None', Reporting: 'None' },
-    advice: HUB_ADVICE.HubOutdated,
-    note: 'Collectors keep running.',
+  ReleaseTooOld: {
+    conditions: { Collecting: 'Warning', Reporting: 'None' },
+    brief: 'a collector runs a release that is too old',
+    advice: warning(
+      'A collector runs a release that the hub no longer supports. It keeps collecting and commanding, but reports no twins.',
+      "Remove or update the tag in the chart's image.edgeAgent, and check that the node has the new image.",
+      COLLECTOR_LOGS,
+    ),
   },
   DownloadsNotAllowed: {
     conditions: { ModelsOffered: 'Warning' },

@@ -1,6 +1,6 @@
 // The reasons of a Site.
 import { info, warning } from './advice.ts'
-import { HUB_ADVICE, hubRejected } from './hub.ts'
+import { hubRejected } from './hub.ts'
 import type { Rows } from './row.ts'
 
 const ASK_OWNER = 'Ask its owner to run tributary site status.'
@@ -27,9 +27,4 @@ export const SITE = {
     ),
   },
   HubRejected: hubRejected({ Ready: 'Warning' }),
-  HubOutdated: {
-    conditions: { Ready: 'Warning' },
-    message: () => 'the hub runs an older release that does not support sites: upgrade it',
-    advice: HUB_ADVICE.HubOutdated,
-  },
 } satisfies Rows

@@ -61,7 +61,7 @@ export const SiteStatus = z
         z.object({
           reason: text(
             64,
-            'PolicyInvalid, ProfileInvalid, AgentFailing, CollectorFailing, AwaitingAcceptance, CenterOutdated, DocumentRejected, DiskUnusable, TooManyCampaigns or HubUnreachable.',
+            'ReleaseTooOld, PolicyInvalid, ProfileInvalid, AgentFailing, CollectorFailing, AwaitingAcceptance, DocumentRejected, DiskUnusable, TooManyCampaigns or HubUnreachable.',
           ),
           message: text(512, 'Details.'),
         }),

@@ -1517,8 +1517,7 @@ spec:
                           type: number
                         maxProperties: 16
                       coverage:
-                        description: How many nodes the metrics cover. Omitted if they cover all. A hub of an older release never sets
-                          this field.
+                        description: How many nodes the metrics cover. Omitted if they cover all.
                         type: object
                         properties:
                           nodes:

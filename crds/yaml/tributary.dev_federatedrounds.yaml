@@ -3731,8 +3731,7 @@ spec:
                         type: number
                         minimum: 0
                       coverage:
-                        description: How many nodes the metrics cover. Omitted if they cover all. A hub of an older release never sets
-                          this field.
+                        description: How many nodes the metrics cover. Omitted if they cover all.
                         type: object
                         properties:
                           nodes:
@@ -3953,8 +3952,7 @@ spec:
                       type: number
                       minimum: 0
                     coverage:
-                      description: How many nodes the metrics cover. Omitted if they cover all. A hub of an older release never sets
-                        this field.
+                      description: How many nodes the metrics cover. Omitted if they cover all.
                       type: object
                       properties:
                         nodes:
@@ -4211,8 +4209,7 @@ spec:
                       maxProperties: 64
                       description: All scalar metrics.
                     coverage:
-                      description: How many nodes the metrics cover. Omitted if they cover all. A hub of an older release never sets
-                        this field.
+                      description: How many nodes the metrics cover. Omitted if they cover all.
                       type: object
                       properties:
                         nodes:
@@ -4256,8 +4253,7 @@ spec:
                       type: number
                       minimum: 0
                     coverage:
-                      description: How many nodes the metrics cover. Omitted if they cover all. A hub of an older release never sets
-                        this field.
+                      description: How many nodes the metrics cover. Omitted if they cover all.
                       type: object
                       properties:
                         nodes:
@@ -4771,7 +4767,7 @@ spec:
                 excluded:
                   description: Maps each reason for leaving nodes out of rounds to the number of such nodes. The reasons are
                     TooSlow, DataAllowanceUsed, LowCharge, OutsideWindow, TooManyRefusals, AwaitingApproval
-                    and SiteRefused.
+                    and ReleaseTooOld, SiteRefused.
                   type: object
                   additionalProperties:
                     type: integer

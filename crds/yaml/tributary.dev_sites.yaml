@@ -163,8 +163,8 @@ spec:
                       reason:
                         type: string
                         maxLength: 64
-                        description: PolicyInvalid, ProfileInvalid, AgentFailing, CollectorFailing, AwaitingAcceptance,
-                          CenterOutdated, DocumentRejected, DiskUnusable, TooManyCampaigns or HubUnreachable.
+                        description: ReleaseTooOld, PolicyInvalid, ProfileInvalid, AgentFailing, CollectorFailing, AwaitingAcceptance,
+                          DocumentRejected, DiskUnusable, TooManyCampaigns or HubUnreachable.
                       message:
                         type: string
                         maxLength: 512

@@ -171,11 +171,6 @@ async function listAssignments(spec: object): Promise<Record<string, Assignment>
   await compileModel(campaign)
   record('open')
   assignments['not chosen'] = computeAssignment(campaign, 'z')
-  for (const capability of ['tasks', 'trainers'] as const) {
-    campaign.presence.update('a', { lacks: [capability] })
-    record(`pod without ${capability}`)
-  }
-  campaign.presence.update('a', { lacks: [] })
   failNode(campaign, 'b')
   assignments['failed'] = computeAssignment(campaign, 'b')
   answerRound(campaign)

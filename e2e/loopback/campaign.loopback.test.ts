@@ -8,6 +8,7 @@ import { runAgent } from '#edge-agent/fetcher/single-process.ts'
 import { ENTRY } from '#edge-agent/testing/edge-process.ts'
 import { type CompiledModel, LocalTrainer } from '#training/index.ts'
 import { computeDigest } from '#util/digest.ts'
+import { RELEASE } from '#federation/releases.ts'
 import type { ModelVersion, PublishRequest } from '#federation/wire/generated/tributary.ts'
 import { call } from '#hub/testing/clients.ts'
 import { agentToken, operatorToken } from '#hub/testing/fakes.ts'
@@ -112,7 +113,7 @@ async function predictOnAgent(digest: string): Promise<unknown> {
       port: 0,
       onListening: listening.resolve,
       threadEntry: ENTRY,
-      softwareVersion: 'test',
+      softwareVersion: RELEASE,
       log: campaign.log.child({ agent: 'edge-a' }),
       random: Math.random,
       signal: campaign.stop.signal,

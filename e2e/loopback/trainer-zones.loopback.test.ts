@@ -8,6 +8,7 @@ import { pino } from 'pino'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 
 import { runAggregation } from '#edge-agent/aggregator/aggregator.ts'
+import { RELEASE } from '#federation/releases.ts'
 import { createKeyReviewer } from '#federation/coordinator/server/token-keys.ts'
 import { testIssuer } from '#federation/coordinator/testing/issuer.ts'
 import { CAMPAIGN, containerTraining, tierNode } from '#federation/coordinator/testing/plans.ts'
@@ -57,7 +58,7 @@ async function startController(): Promise<Parent> {
     nodeAddress: '127.0.0.1',
     host: '127.0.0.1',
     port: 0,
-    softwareVersion: 'test',
+    softwareVersion: RELEASE,
     kernels: loadKernels().kernels,
     log: pino({ level: 'silent' }),
     random: () => 0.5,
@@ -70,9 +71,7 @@ async function startController(): Promise<Parent> {
     await running
   }
   await until(async () => (await scenario.campaign()).tiers[0]?.connected === true)
-  const pod = new TestParticipant(scenario.clients.participation, podToken('a'), CAMPAIGN, {
-    hasTrainer: true,
-  })
+  const pod = new TestParticipant(scenario.clients.participation, podToken('a'), CAMPAIGN, {})
   const parent = await pod.waitFor('parent')
   pod.cancel()
   return parent
@@ -93,7 +92,12 @@ async function connect(parent: Parent, node: string): Promise<TestParticipant> {
   )
   clients.push(client)
   for (;;) {
-    const pod = new TestParticipant(client, await getToken(node), CAMPAIGN, { hasTrainer: node !== 'old' })
+    const pod = new TestParticipant(
+      client,
+      await getToken(node),
+      CAMPAIGN,
+      node === 'old' ? { softwareVersion: '0.5.0' } : {},
+    )
     let hasEnded = false
     pod.ended.finally(() => (hasEnded = true)).catch(() => undefined)
     await until(() => hasEnded || pod.assignments.length > 0)
@@ -165,6 +169,6 @@ it('relays settings and ratios across a restart, and fails a pod without a train
 
   const { current, participants } = await scenario.waitForPhase(RoundState_Phase.DONE)
   expect(current).toMatchObject({ received: 2, trainingLoss: Number.NaN, metrics: { bleu: 0.25 } })
-  expect(participants.map(({ failureReason }) => failureReason)).toEqual(['', '', 'TrainerNotSupported'])
+  expect(participants.map(({ failureReason }) => failureReason)).toEqual(['', '', 'ReleaseTooOld'])
   expect(new Set(old.assignments.map(({ kind }) => kind?.$case))).toEqual(new Set(['idle']))
 })

@@ -3,6 +3,7 @@
 // without zones.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
+import { RELEASE } from '#federation/releases.ts'
 import { createHubClient } from '#federation/wire/channel.ts'
 import {
   type Assignment,
@@ -38,7 +39,7 @@ async function failToTrain(node: string): Promise<void> {
   call.write({
     kind: {
       $case: 'hello',
-      value: { campaign: CAMPAIGN, softwareVersion: 'test', round: 0 },
+      value: { campaign: CAMPAIGN, softwareVersion: RELEASE, round: 0 },
     },
   })
   for await (const { kind } of call as AsyncIterable<Assignment>) {

@@ -11,7 +11,7 @@ import { computeDigest } from '#util/digest.ts'
 import { LateUpdates, type RoundPlan, type RoundState } from '#federation/wire/generated/tributary.ts'
 import { HubHttp } from '#federation/wire/transfer/http.ts'
 import { type UploadOutcome, uploadUpdate } from '#federation/wire/transfer/upload.ts'
-import { readPlanning } from '#hub/testing/planning.ts'
+import { readPlanning } from '#hub/testing/control.ts'
 
 import { SETTINGS } from './testing/flat-model.ts'
 import { CAMPAIGN, type CampaignSettings, NODES } from './testing/local-campaign.ts'

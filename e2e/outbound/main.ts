@@ -13,7 +13,6 @@ import {
   type CampaignPlan,
   type CampaignState,
   ModelState_Phase,
-  type ModelPlan,
   type ModelState,
   type ModelVersion,
   type PublishRequest,
@@ -21,6 +20,7 @@ import {
 } from '#federation/wire/generated/tributary.ts'
 import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 import { call, createClients } from '#hub/testing/clients.ts'
+import { applyCampaign, applyModel } from '#hub/testing/control.ts'
 import { resolveEntry } from '#util/process/testing/bundles.ts'
 import { startEmptyServer } from './empty-server.ts'
 import { startFakeApiServer } from './fake-api-server.ts'
@@ -226,7 +226,7 @@ async function runCampaign(control: Control, token: string): Promise<void> {
     },
   })
   const apply = async (changes: Partial<CampaignPlan>): Promise<CampaignState> =>
-    await call(control.applyCampaign.bind(control), { ...plan, ...changes }, token)
+    await applyCampaign(control, { ...plan, ...changes }, token)
   const model = {
     uid: MODEL,
     namespace: 'city',
@@ -238,11 +238,7 @@ async function runCampaign(control: Control, token: string): Promise<void> {
   const storageUris = [`oci://${registry.address}/models`, `oci://127.0.0.1:${ports.agent}/models`]
   const publishing = { storageUris, rolledOut: 1 }
   const modelState = async (): Promise<ModelState> =>
-    await call<ModelPlan, ModelState>(
-      control.applyModel.bind(control),
-      { ...model, servingNodes: [NODE], data: '', publishing },
-      token,
-    )
+    await applyModel(control, { ...model, servingNodes: [NODE], data: '', publishing }, token)
   const wait = async (what: string, condition: () => Promise<boolean>): Promise<true> =>
     await waitFor({ what, timeoutMs: 90_000 }, async () => (await condition()) || undefined)
   await wait('the model to be ready', async () => (await modelState()).phase === ModelState_Phase.READY)

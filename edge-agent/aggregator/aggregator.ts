@@ -4,7 +4,7 @@ import { join } from 'node:path'
 
 import { Registry, collectDefaultMetrics } from 'prom-client'
 
-import { announce } from '#federation/capabilities/flags.ts'
+import { CONTROLLER_FLAGS } from '#federation/wire/released-flags.ts'
 import { NEWEST_REVISION } from '#federation/revision.ts'
 import { CrashJournal } from '#util/process/crash-journal.ts'
 import { type HealthServer, startHealthServer } from '#federation/coordinator/server/health.ts'
@@ -65,7 +65,7 @@ export async function runAggregation(options: AggregateOptions): Promise<string>
       softwareVersion,
       address,
       certificate,
-      ...announce('AggregatorHello'),
+      ...CONTROLLER_FLAGS,
       revision: NEWEST_REVISION,
     })
     const deletion = waitForDeletion([getCertificateDir(stateFolder)], stopSignal)

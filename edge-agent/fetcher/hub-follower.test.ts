@@ -42,7 +42,7 @@ async function follow(node: Partial<ModelServer>, getPower?: () => Power): Promi
     power: { get: async () => Promise.resolve(getPower?.()) },
     hub: { authority: '' } as HubEndpoint,
     node: { report: async () => Promise.resolve([]), install: async () => Promise.resolve(true), ...node },
-    softwareVersion: 'test',
+    softwareVersion: '0.7.0',
     log: pino({ level: 'silent' }),
     random: Math.random,
     signal: stop.signal,
@@ -50,6 +50,17 @@ async function follow(node: Partial<ModelServer>, getPower?: () => Power): Promi
   })
   return await follower.run()
 }
+
+it("reports the older of its own release and the server's, and again when the server is replaced", async () => {
+  let release = '0.6.0'
+  const running = follow({ getRelease: () => release })
+  await vi.advanceTimersByTimeAsync(30_000)
+  release = '0.8.0'
+  await vi.advanceTimersByTimeAsync(30_000)
+  expect(sent.map(({ softwareVersion }) => softwareVersion)).toEqual(['0.6.0', '0.7.0'])
+  stop.abort(told)
+  await expect(running).rejects.toBe(told)
+})
 
 it('reports the power with the first report, and again only when it changes', async () => {
   let chargePercent = 50
@@ -69,7 +80,7 @@ it('still reports when each poll takes longer than the poll interval', async () 
     })
   const running = follow({ report })
   await vi.advanceTimersByTimeAsync(15_000)
-  expect(sent).toMatchObject([{ softwareVersion: 'test', models: [MODEL] }])
+  expect(sent).toMatchObject([{ softwareVersion: '0.7.0', models: [MODEL] }])
   stop.abort(told)
   await expect(running).rejects.toBe(told)
 })

@@ -8,6 +8,7 @@ import { tryCall } from '#util/attempt.ts'
 import { memoizeText } from '#util/memoize.ts'
 import { isRoot, parseCertificates } from '#util/pem.ts'
 import { sleep } from '#util/sleep.ts'
+import { isOlderRelease } from '#federation/releases.ts'
 import { createHubClient } from '#federation/wire/channel.ts'
 import { certificateId, type HubEndpoint } from '#federation/wire/endpoint.ts'
 import {
@@ -42,8 +43,10 @@ export interface ModelServer {
   readonly install: (desired: () => readonly InstallTarget[], signal: AbortSignal) => Promise<boolean>
   /** Returns the loaded models. `hubSeenSecondsAgo` is undefined before the first contact with the hub. */
   readonly report: (hubSeenSecondsAgo: number | undefined) => Promise<readonly ServedModel[]>
-  /** The keys as of the last report. Undefined if the server is too old to report them. */
+  /** The keys as of the last report. */
   readonly getKeys?: () => Omit<Trust, 'authorities'> | undefined
+  /** The server's release as of the last report, if it runs in another process. */
+  readonly getRelease?: () => string | undefined
 }
 
 export interface HubFollowerOptions {
@@ -144,7 +147,7 @@ export class HubFollower {
 
   /** Polls may complete out of order; stale results are dropped. */
   async #poll(): Promise<void> {
-    const { softwareVersion, node } = this.#options
+    const { node } = this.#options
     const poll = ++this.#pollsStarted
     const served = await node.report(this.#getSecondsSinceContact())
     const trust = this.#getTrust()
@@ -156,7 +159,8 @@ export class HubFollower {
     if (poll < this.#lastCompletedPoll) return
     this.#lastCompletedPoll = poll
     const models = this.#counts.apply(served, this.#isMeasuring())
-    const report = JSON.stringify([models, power, trust])
+    const softwareVersion = this.#getRelease()
+    const report = JSON.stringify([models, power, trust, softwareVersion])
     // A new stream opened during this poll. Its first report must list the stored versions, so let the new stream's
     // poll send that report.
     if (!envelopes && this.#options.uploads && loaded !== this.#listedFor) return
@@ -170,6 +174,13 @@ export class HubFollower {
       ...(power && { power }),
       ...(envelopes && { stored: { envelopes } }),
     })
+  }
+
+  /** The fetcher and the server are upgraded separately, and the older one limits what the node understands. */
+  #getRelease(): string {
+    const { softwareVersion: own, node } = this.#options
+    const server = node.getRelease?.() ?? own
+    return isOlderRelease(server, own) ? server : own
   }
 
   #getTrust(): Trust {

@@ -38,6 +38,7 @@ export class ServerClient implements ModelServer {
   readonly #options: ServerClientOptions
   #lastReported: readonly ServedModel[] = []
   #keys: z.output<typeof Report>['keys']
+  #release: string | undefined
   #desired: readonly InstallTarget[] = []
 
   constructor(options: ServerClientOptions) {
@@ -45,7 +46,9 @@ export class ServerClient implements ModelServer {
   }
 
   async ready(signal: AbortSignal): Promise<void> {
-    const probe = () => this.#request(PATHS.report, Report)
+    const probe = async (): Promise<void> => {
+      this.#release = (await this.#request(PATHS.report, Report)).release
+    }
     await retry(probe, async (error, attempt) => {
       if (attempt === 1) this.#options.log.info({ error: String(error) }, 'waiting for the server process')
       await sleep(POLL_INTERVAL_MS, signal)
@@ -55,9 +58,10 @@ export class ServerClient implements ModelServer {
   async report(hubSeenSecondsAgo?: number): Promise<readonly ServedModel[]> {
     try {
       const query = hubSeenSecondsAgo === undefined ? '' : `?${HUB_SEEN_PARAM}=${hubSeenSecondsAgo}`
-      const { models, keys } = await this.#request(PATHS.report + query, Report)
+      const { models, keys, release } = await this.#request(PATHS.report + query, Report)
       this.#lastReported = models
       this.#keys = keys
+      this.#release = release
       return this.#lastReported
     } catch (error) {
       return this.#reportUnresponsive(String(error))
@@ -66,6 +70,10 @@ export class ServerClient implements ModelServer {
 
   getKeys(): z.output<typeof Report>['keys'] {
     return this.#keys
+  }
+
+  getRelease(): string | undefined {
+    return this.#release
   }
 
   async install(getDesired: () => readonly InstallTarget[], signal: AbortSignal): Promise<boolean> {

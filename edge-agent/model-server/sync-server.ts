@@ -6,6 +6,7 @@ import { bodyLimit } from 'hono/body-limit'
 
 import { retry } from '#util/retry.ts'
 import { raceAbort, sleep } from '#util/sleep.ts'
+import { RELEASE } from '#federation/releases.ts'
 import { DownloadError, blobFile, isBlobComplete } from '#federation/wire/blob-files.ts'
 
 import { type InstallerContext, type InstallTarget, BlobPendingError } from './install/install-version.ts'
@@ -45,7 +46,7 @@ function createSyncApp(context: ServerContext): Hono {
   app.get(PATHS.report, (c) => {
     const hubSeen = c.req.query(HUB_SEEN_PARAM)
     if (hubSeen !== undefined) context.silence.recordContact(Number(hubSeen))
-    return c.json({ models: context.catalog.report(), keys: context.catalog.reportKeys() })
+    return c.json({ release: RELEASE, models: context.catalog.report(), keys: context.catalog.reportKeys() })
   })
   app.post(PATHS.wish, bodyLimit({ maxSize: MAXIMUM_MESSAGE_BYTES }), async (c) => {
     const desired = DesiredState.parse(await c.req.json())

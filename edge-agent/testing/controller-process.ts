@@ -1,5 +1,6 @@
 // Runs an edge controller in its own process, for tests that kill it. Equivalent to the `aggregate` command with test
 // addresses, tokens and backoff. Takes its settings as one JSON argument and logs to stdout.
+import { RELEASE } from '#federation/releases.ts'
 import { mkdir } from 'node:fs/promises'
 import { flushCompileCache } from 'node:module'
 
@@ -38,7 +39,7 @@ const outcome = await withExclusiveDir(
       ...own,
       stateFolder,
       host: '127.0.0.1',
-      softwareVersion: 'test',
+      softwareVersion: RELEASE,
       log,
       signal,
       hub: { ...hub, readToken: async () => await Promise.resolve(token) },

@@ -3,7 +3,7 @@ import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import { CrashJournal } from '#util/process/crash-journal.ts'
-import { announce } from '#federation/capabilities/flags.ts'
+import { POD_FLAGS } from '#federation/wire/released-flags.ts'
 import type { Protection } from '#federation/privacy/settings.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import { HubHttp } from '#federation/wire/transfer/http.ts'
@@ -219,8 +219,8 @@ function createListener(
         campaign,
         softwareVersion,
         round,
-        ...announce('ParticipantHello'),
-        ...(trainerFolder === undefined && { hasTrainer: undefined }),
+        ...POD_FLAGS,
+        ...(trainerFolder !== undefined && { hasTrainer: true }),
         ...(splitsInBlocks(options) && { retrains: true }),
         ...(options.isEvaluator && { isEvaluator: true }),
         ...(hasSeenController() && { kept: resender.listKept() }),

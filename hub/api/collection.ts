@@ -9,6 +9,7 @@ import type {
   DatasetReport,
   TwinCredit,
 } from '#federation/wire/generated/tributary.ts'
+import { checkRelease } from '#federation/releases.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import type { CallContext } from '#federation/coordinator/server/grpc.ts'
 import { requireNode } from '#federation/coordinator/server/identity.ts'
@@ -102,7 +103,8 @@ class CollectorStream implements Listener<CollectorReport> {
       .then((isDeleted) => (this.#isOrphaned = isDeleted))
       .catch(() => {})
     if (isFirst) this.#call.write({})
-    if (report.reporting) this.#reportDatasets(this.#profile, report.reporting.datasets)
+    if (report.reporting && !checkRelease('collector', report.softwareVersion))
+      this.#reportDatasets(this.#profile, report.reporting.datasets)
   }
 
   #reportDatasets(profile: ProfileKey, datasets: readonly DatasetReport[]): void {

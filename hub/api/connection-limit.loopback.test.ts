@@ -2,9 +2,11 @@
 // unaffected.
 import type { ServiceError } from '@grpc/grpc-js'
 import { afterEach, beforeEach, expect, it } from 'vitest'
+import { RELEASE } from '#federation/releases.ts'
 import type { DesiredModels } from '#federation/wire/generated/tributary.ts'
 import { PUSHBACK_TRAILER } from '#federation/wire/protocol.ts'
-import { bearer, call, createClients } from '../testing/clients.ts'
+import { bearer, createClients } from '../testing/clients.ts'
+import { applyModel } from '../testing/control.ts'
 import { agentToken, operatorToken } from '../testing/fakes.ts'
 import { modelPlan, Scenario, until } from '../testing/scenario.ts'
 
@@ -18,7 +20,7 @@ afterEach(async () => scenario.stop())
 function connectAgent(node: string) {
   const clients = createClients(scenario.endpoint)
   const stream = clients.distribution.follow(bearer(agentToken(node)))
-  stream.write({ softwareVersion: 'test', models: [] })
+  stream.write({ softwareVersion: RELEASE, models: [] })
   const desired: DesiredModels[] = []
   const answer = new Promise<ServiceError | undefined>((resolve) => {
     stream.on('data', (message: DesiredModels) => {
@@ -53,11 +55,7 @@ it('rejects agents until a connection slot is free, but always admits the operat
   expect(await readMetric('tributary_hub_connections_refused_total{reason="full"}')).toMatch(/ 2$/)
 
   const operator = createClients(scenario.endpoint)
-  await call(
-    operator.control.applyModel.bind(operator.control),
-    modelPlan({ servingNodes: [] }),
-    operatorToken,
-  )
+  await applyModel(operator.control, modelPlan({ servingNodes: [] }), operatorToken)
   operator.close()
   await until(() => first.desired.at(-1)?.models.length === 0)
   second.leave()

@@ -8,6 +8,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { ModelRejectedError } from '#federation/coordinator/compiler.ts'
 import { validateCampaignPlan } from '#federation/coordinator/plan/plan.ts'
 import { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import { buildCampaignState } from '../campaigns/campaign-state.ts'
 import type { Campaigns } from '../campaigns/campaigns.ts'
 import { Round } from '#federation/coordinator/campaign/round.ts'
 import { Authenticator } from '#federation/coordinator/server/identity.ts'
@@ -83,11 +84,10 @@ it("shows a publish error in the campaign's state until publishing succeeds", as
     twins: {} as Partial<Twins> as Twins,
     ledger: { nodes: new Map() },
   })
-  const message = async (): Promise<string | undefined> =>
-    (await invoke(control.getCampaign, { uid: CAMPAIGN })).current?.message
+  const message = (): string | undefined => buildCampaignState(campaign, undefined, 0).current?.message
   const request = { modelUid: MODEL, campaign: CAMPAIGN, round: 1 }
   await expect(invoke(control.publishVersion, request)).rejects.toThrow('it needs more memory')
-  expect(await message()).toBe('it needs more memory')
+  expect(message()).toBe('it needs more memory')
   await invoke(control.publishVersion, request)
-  expect(await message()).toBe('')
+  expect(message()).toBe('')
 })

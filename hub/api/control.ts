@@ -17,6 +17,7 @@ import {
   type TrustState,
   type WatchRequest,
 } from '#federation/wire/generated/tributary.ts'
+import { RELEASE } from '#federation/releases.ts'
 import { splitIntoPieces } from '#federation/wire/pieces.ts'
 import type { ChangeNotifier } from './change-notifier.ts'
 import type { Collectors, ProfileKey } from '../fleet/collectors.ts'
@@ -37,16 +38,14 @@ import {
 } from '#federation/coordinator/server/grpc.ts'
 import { requireUser } from '#federation/coordinator/server/identity.ts'
 import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
-import { buildModelState, toModelVersion, unknownModel } from '../models/model-state.ts'
+import { toModelVersion } from '../models/model-state.ts'
 import type { Model } from '../models/stored-model.ts'
 import { BASE_REPLACED } from '../models/imports/replaced-base.ts'
 import type { Models } from '../models/models.ts'
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
-import { validateCompletionPlan } from '#federation/coordinator/plan/completion.ts'
-import { validateCampaignPlan, validateModelPlan } from '#federation/coordinator/plan/plan.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Campaigns } from '../campaigns/campaigns.ts'
-import { buildCampaignState, unknownCampaign } from '../campaigns/campaign-state.ts'
+import { buildCampaignState } from '../campaigns/campaign-state.ts'
 import { buildPublication } from '../campaigns/results/publication.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { SiteRegistry } from '../sites/registry.ts'
@@ -83,16 +82,12 @@ export function createControlService(context: ControlContext): ControlServer {
       models.get(campaign.plan.modelUid)?.findNewestVersion(campaign.uid),
       context.clock.now(),
     )
-  const findState = (uid: string): CampaignState => {
-    const campaign = campaigns.get(uid)
-    return campaign ? getState(campaign) : unknownCampaign(uid)
-  }
   const stateSync = new StateSync({ ...context, getState })
   return {
     readState: serverStream(context, async (call) => {
       await requireOperator(context, call)
-      for (const piece of splitIntoPieces(StateChanges.encode(stateSync.getChanges(call.request)).finish()))
-        call.write(piece)
+      const changes = { ...stateSync.getChanges(call.request), release: RELEASE }
+      for (const piece of splitIntoPieces(StateChanges.encode(changes).finish())) call.write(piece)
       call.end()
     }),
     sendPlan: handleCall(context, async (call: ServerReadableStream<Piece, PlanTaken>, identity) => {
@@ -102,27 +97,8 @@ export function createControlService(context: ControlContext): ControlServer {
     }),
     readCollection: forOperator((request) => readCollection(context, request)),
     applyTwinPlan: forOperator(async (plan) => context.twins.apply(validateTwinPlan(plan)).then(() => ({}))),
-    applyModel: forOperator(async (plan) => {
-      const model = await models.apply(validateModelPlan(plan))
-      stateSync.forgetPlan(model)
-      return buildModelState(model)
-    }),
-    getModel: forOperator(async ({ uid }) => {
-      const model = models.get(uid)
-      return Promise.resolve(model ? buildModelState(model) : unknownModel(uid))
-    }),
     deleteModel: forOperator(async ({ uid }) => models.delete(uid).then(() => ({}))),
     orphanModel: forOperator(async ({ uid }) => models.markOrphaned(uid).then(() => ({}))),
-    applyCampaign: forOperator(async (plan) => {
-      if (plan.completion !== undefined) {
-        await campaigns.completions.save(validateCompletionPlan(plan))
-        return findState(plan.uid)
-      }
-      const campaign = await campaigns.applyAndOpen(validateCampaignPlan(plan))
-      stateSync.forgetPlan(campaign)
-      return getState(campaign)
-    }),
-    getCampaign: forOperator(async ({ uid }) => Promise.resolve(findState(uid))),
     readRounds: forOperator((request) => readRounds(campaigns, request)),
     readTrust: forOperator(() => Promise.resolve(context.readTrust())),
     applySite: forOperator((plan) => {

@@ -1,15 +1,12 @@
 // The gRPC Distribution service: agents report their loaded models and receive their desired models. The hub sends
-// nothing before an agent's first report. Otherwise the agent could drop a version that the hub has lost.
+// nothing before an agent's first report. Otherwise the agent could drop a version that the hub has lost. An agent
+// that is too old gets no message at all, because an empty list would make it remove its models.
 import type { ServerDuplexStream } from '@grpc/grpc-js'
-import type {
-  AgentReport,
-  DesiredModels,
-  DistributionServer,
-  ServedModel,
-} from '#federation/wire/generated/tributary.ts'
+import { checkRelease } from '#federation/releases.ts'
+import type { AgentReport, DesiredModels, DistributionServer } from '#federation/wire/generated/tributary.ts'
 import { validateAgentReport } from '../fleet/agent-report.ts'
 import type { AgentStream, AgentStreams } from '../fleet/agent-streams.ts'
-import type { Desired, Fleet } from '../fleet/fleet.ts'
+import type { Desired, Fleet, NodeReport } from '../fleet/fleet.ts'
 import type { NodeLedger } from '../fleet/node-ledger.ts'
 import type { NodeTrust } from '../fleet/node-trust.ts'
 import { NodeView, type NodeViewContext } from '../recovery/node-view.ts'
@@ -55,7 +52,7 @@ class AgentSession implements Listener<AgentReport>, AgentStream {
   readonly #view: NodeView
   readonly #mayReach: ModelFilter
   /** The agent's latest report; undefined before the first. */
-  #loaded: readonly ServedModel[] | undefined
+  #report: NodeReport | undefined
   #reportedMs = 0
   #lastSent = ''
   #offered: readonly unknown[] = []
@@ -76,15 +73,18 @@ class AgentSession implements Listener<AgentReport>, AgentStream {
   }
 
   receive(report: AgentReport): Promise<void> {
-    const { models, power } = validateAgentReport(report)
-    this.#loaded = models.filter(this.#mayReach)
+    const { models, power, softwareVersion: release } = validateAgentReport(report)
+    const previous = this.#report
+    this.#report = { release, served: models.filter(this.#mayReach) }
     this.#reportedMs = this.#context.clock.now()
     // A report that arrives late on a closed stream must not replace what a newer stream reported.
     if (this.#closed) return Promise.resolve()
     this.#context.ledger.setPower(this.#node, power)
     this.#context.trust.set(this.#node, report.trust)
-    if (this.#view.report(this.#loaded, report.stored?.envelopes)) this.update()
-    else this.#context.fleet.report(this.#node, this.#loaded)
+    const hasOtherVersions = this.#view.report(this.#report.served, report.stored?.envelopes)
+    // The release changes within a stream when the server is upgraded after its fetcher.
+    if (hasOtherVersions || release !== previous?.release) this.update()
+    else this.#context.fleet.report(this.#node, this.#report)
     return Promise.resolve()
   }
 
@@ -94,9 +94,11 @@ class AgentSession implements Listener<AgentReport>, AgentStream {
     const { fleet } = this.#context
     // Reapply the connection state and last report, in case a model was assigned to the node in the meantime.
     fleet.setConnected(this.#node, true)
-    if (!this.#loaded) return false
-    fleet.report(this.#node, this.#loaded, this.#reportedMs)
-    const models = this.#view.guard(fleet.getDesired(this.#node).filter(this.#mayReach))
+    if (!this.#report) return false
+    fleet.report(this.#node, this.#report, this.#reportedMs)
+    const { release } = this.#report
+    if (checkRelease('agent', release)) return false
+    const models = this.#view.guard(fleet.getDesired(this.#node).filter(this.#mayReach), release)
     if (!models) return false
     const { upload } = this.#view
     const text = JSON.stringify([models, upload], (key, value: unknown) =>

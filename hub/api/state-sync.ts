@@ -60,7 +60,6 @@ export class StateSync {
         if (planning) return this.#diffPlanning(uid, version)
         const changes = this.#diffCampaign(uid, version)
         if (!identity || !changes.campaign) return changes
-        // Send an empty string if there is no record, so that the operator knows that this hub supports completions.
         const completion = this.#context.campaigns.completions.find(identity)
         return { ...changes, campaign: { ...changes.campaign, completion } }
       }
@@ -81,17 +80,12 @@ export class StateSync {
       return campaigns.completions.save(validateCompletionPlan(kind.value))
     // Clear the digest first: if applying fails halfway, neither the old nor the new plan is known to be in effect.
     const known = (kind.$case === 'model' ? models : campaigns).get(kind.value.uid)
-    if (known) this.forgetPlan(known)
+    if (known) this.#plans.delete(known)
     const planned =
       kind.$case === 'model'
         ? await models.apply(validateModelPlan(kind.value))
         : await campaigns.applyAndOpen(validateCampaignPlan(kind.value))
     this.#plans.set(planned, computeDigest(bytes))
-  }
-
-  /** Call when a plan is applied by another route, such as the unary calls of an older operator. */
-  forgetPlan(planned: Model | Campaign): void {
-    this.#plans.delete(planned)
   }
 
   #diffPlanning(uid: string, version: string): StateChanges {

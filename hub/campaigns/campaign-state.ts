@@ -1,6 +1,6 @@
 // Builds the campaign state for the operator. The state is rebuilt on every request; results/ has the stored parts.
 import { getPlanType } from '#federation/campaign-types.ts'
-import { announce } from '#federation/capabilities/flags.ts'
+import { CAMPAIGN_FLAGS } from '#federation/wire/released-flags.ts'
 import { getAnswers } from '#federation/coordinator/campaign/answers.ts'
 import { getProtection } from '#federation/coordinator/plan/protection.ts'
 import { serializeProtection } from '#federation/privacy/settings.ts'
@@ -90,7 +90,7 @@ export function buildCampaignState(
     disconnected: describeDisconnected(campaign, nowMs),
     awaitedPermit: getAwaitedPermit(campaign),
     revision: campaign.plan.revision ?? 0,
-    ...announce('CampaignState'),
+    ...CAMPAIGN_FLAGS,
   })
 }
 
@@ -139,7 +139,7 @@ export function unknownCampaign(uid: string): CampaignState {
     survey: undefined,
     problem: '',
     revision: NEWEST_REVISION,
-    ...announce('CampaignState'),
+    ...CAMPAIGN_FLAGS,
   }
 }
 

@@ -138,13 +138,4 @@ describe('with an edge controller', () => {
     expect(await fleet.merged()).toEqual(near(...merged))
     expect(current?.clipping).toEqual({ norm: 5, clipped: 1, capped: 1 })
   })
-
-  it('one that cannot clip gets no plan, and its nodes use the hub', async () => {
-    const fleet = await start(settings)
-    await fleet.plan()
-    const old = new TestEdgeController(scenario, 'east', { supportsProtection: false })
-    await fleet.pod('a').waitFor('train')
-    expect((await scenario.campaign()).tiers[0]?.problemReason).toBe('ProtectionNotSupported')
-    expect(old.assignments).toEqual([])
-  })
 })

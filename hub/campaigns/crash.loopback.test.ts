@@ -16,7 +16,8 @@ import {
   type TrainingPlan,
 } from '#federation/wire/generated/tributary.ts'
 import { uploadUpdate } from '#federation/wire/transfer/upload.ts'
-import { call, createClients, sha256, type Endpoint } from '../testing/clients.ts'
+import { createClients, sha256, type Endpoint } from '../testing/clients.ts'
+import { applyCampaign, applyModel, getCampaign } from '../testing/control.ts'
 import { operatorToken, podToken, tinyModel } from '../testing/fakes.ts'
 import { KillableHub } from '../testing/killable-hub.ts'
 import { CAMPAIGN, campaignPlan } from '#federation/coordinator/testing/plans.ts'
@@ -63,9 +64,9 @@ async function withControl<T>(
   }
 }
 
-async function getCampaign(hub: KillableHub): Promise<CampaignState> {
+async function readCampaign(hub: KillableHub): Promise<CampaignState> {
   return withControl(hub.endpoint, async ({ control }) =>
-    call(control.getCampaign.bind(control) as never, { uid: CAMPAIGN }, operatorToken),
+    getCampaign(control, { uid: CAMPAIGN }, operatorToken),
   )
 }
 
@@ -87,11 +88,11 @@ async function planRound(
   const participants = NODES.map((node) => ({ node, pod: `pod-${node}` }))
   const plan = campaignPlan({ round: attempt, participants, evaluationDeadlineSeconds: 1, ...changes })
   await withControl(hub.endpoint, async ({ control }) => {
-    await call(control.applyModel.bind(control) as never, modelPlan(), operatorToken)
-    await call(control.applyCampaign.bind(control) as never, plan, operatorToken)
+    await applyModel(control, modelPlan(), operatorToken)
+    await applyCampaign(control, plan, operatorToken)
   })
-  await until(async () => (await getCampaign(hub)).current?.round === round)
-  return getCampaign(hub)
+  await until(async () => (await readCampaign(hub)).current?.round === round)
+  return readCampaign(hub)
 }
 
 /** Uploads every node's update as a training pod would, and records the acknowledged nodes. */
@@ -151,8 +152,8 @@ async function runRounds(
     await planRound(hub, round)
     const acknowledged = new Set<string>()
     await Promise.all([sendAll(hub, round, base, acknowledged), disturb(round, acknowledged)])
-    await until(async () => (await getCampaign(hub)).current?.phase === RoundState_Phase.DONE)
-    const { current } = await getCampaign(hub)
+    await until(async () => (await readCampaign(hub)).current?.phase === RoundState_Phase.DONE)
+    const { current } = await readCampaign(hub)
     expect(current).toMatchObject({ round, received: NODES.length, samples: 75 })
     base = current?.parametersDigest ?? ''
     digests.push(base)
@@ -177,7 +178,7 @@ describe('repeated hub crashes', () => {
         await hub.kill()
         kills += 1
         await hub.start()
-        const state = await getCampaign(hub)
+        const state = await readCampaign(hub)
         const accepted = state.participants
           .filter(({ updateAccepted }) => updateAccepted)
           .map(({ node }) => node)
@@ -212,8 +213,8 @@ describe('hub crashes with FedBuff', () => {
     return { training, round: { ...attempt, rounds: 3, population: NODES.length } }
   }
   const waitUntilDone = async (hub: KillableHub): Promise<string> => {
-    await until(async () => (await getCampaign(hub)).current?.phase === RoundState_Phase.DONE)
-    const { current } = await getCampaign(hub)
+    await until(async () => (await readCampaign(hub)).current?.phase === RoundState_Phase.DONE)
+    const { current } = await readCampaign(hub)
     expect(current).toMatchObject({ received: 2, wanted: 2 })
     return current?.parametersDigest ?? ''
   }
@@ -228,7 +229,7 @@ describe('hub crashes with FedBuff', () => {
     await sendUpdate(hub, 'f', 1, initial)
     await disturb()
     await sendUpdate(hub, 'f', 1, initial)
-    expect((await getCampaign(hub)).current).toMatchObject({ round: 2, received: 1 })
+    expect((await readCampaign(hub)).current).toMatchObject({ round: 2, received: 1 })
     const commit = join(hub.directory, 'campaigns', CAMPAIGN, 'rounds', '2', 'commit.json')
     await Promise.all([sendUpdate(hub, 'b', 2, first), until(() => existsSync(commit)).then(disturb)])
     return waitUntilDone(hub)

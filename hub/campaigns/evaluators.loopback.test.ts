@@ -206,7 +206,17 @@ it('gives no work to a pod that does not know its role', async () => {
   await plan(1)
   await connect('x', false).waitForIdle('FailedInThisRound')
   await train(1)
-  expect((await finish(1)).current?.scores?.issues).toMatchObject([{ reason: 'EvaluatorNotSupported' }])
+  expect((await finish(1)).current?.scores?.issues).toMatchObject([{ node: 'x' }])
+})
+
+it('gives no work to an evaluator that is too old, and does not wait for it', async () => {
+  await plan(1)
+  const hello = { isEvaluator: true, softwareVersion: '0.5.0' }
+  await new TestParticipant(scenario.clients.participation, podToken('x'), CAMPAIGN, hello).waitForIdle(
+    'FailedInThisRound',
+  )
+  await train(1)
+  expect((await finish(1)).current?.scores?.issues).toMatchObject([{ reason: 'ReleaseTooOld' }])
 })
 
 it('leaves out a metric that one evaluator lacks, which would be compared with that of both', async () => {

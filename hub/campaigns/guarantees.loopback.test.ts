@@ -28,7 +28,7 @@ import { createSubresourceClient } from '#operator/hub-client/subresource-client
 import type { HubOptions } from '../options.ts'
 import { call, floats, TestParticipant } from '../testing/clients.ts'
 import { operatorToken, podToken, tinyCompiler } from '../testing/fakes.ts'
-import { readPlanning } from '../testing/planning.ts'
+import { readPlanning } from '../testing/control.ts'
 import { FLEET, ProtectedFleet } from '../testing/protected-fleet.ts'
 import { Scenario, until } from '../testing/scenario.ts'
 

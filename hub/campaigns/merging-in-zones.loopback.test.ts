@@ -8,13 +8,10 @@ import {
 } from '#federation/aggregation/configuration.ts'
 import { createStrategy } from '#federation/aggregation/create-strategy.ts'
 import { Random } from '#training/random.ts'
-import {
-  type CampaignReference,
-  type CampaignState,
-  type CampaignPlan,
-} from '#federation/wire/generated/tributary.ts'
+import { type CampaignPlan } from '#federation/wire/generated/tributary.ts'
 import { campaignPlan, tierNode } from '#federation/coordinator/testing/plans.ts'
-import { call, patch, TestParticipant } from '../testing/clients.ts'
+import { patch, TestParticipant } from '../testing/clients.ts'
+import { getCampaign } from '../testing/control.ts'
 import { encodeValues, TestEdgeController, type SentUpdate } from '../testing/edge-controller.ts'
 import { operatorToken, podToken } from '../testing/fakes.ts'
 import { STRATEGIES } from '../testing/formulas.ts'
@@ -93,10 +90,9 @@ class Run {
 
   async #waitForRound(round: number): Promise<string> {
     const { control } = this.#scenario.clients
-    const get = control.getCampaign.bind(control)
     let digest = ''
     await until(async () => {
-      const { history } = await call<CampaignReference, CampaignState>(get, { uid: this.#uid }, operatorToken)
+      const { history } = await getCampaign(control, { uid: this.#uid }, operatorToken)
       digest = history.find((one) => one.round === round)?.parametersDigest ?? ''
       return digest !== ''
     })

@@ -433,11 +433,4 @@ describe('a zone', () => {
     await wakeAt(95)
     expect((await scenario.waitForPhase(Phase.EVALUATING)).current?.received).toBe(1)
   })
-
-  it('reports a controller that is too old for the field', async () => {
-    await startZone(undefined)
-    expect((await scenario.campaign()).tiers[0]?.problemReason).toBe('OfflineSecondsNotSupported')
-    await apply({ tiers, offlineSeconds: undefined })
-    expect((await scenario.campaign()).tiers[0]?.problemReason).toBe('')
-  })
 })

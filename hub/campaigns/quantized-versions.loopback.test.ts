@@ -2,6 +2,7 @@
 // agents must need only a small delta. Quantization is real; the model file is a fake.
 import { readFile } from 'node:fs/promises'
 import { afterEach, expect, it } from 'vitest'
+import { RELEASE } from '#federation/releases.ts'
 import type { ModelCompiler, ModelDeltaParts } from '#federation/coordinator/compiler.ts'
 import { campaignPlan } from '#federation/coordinator/testing/plans.ts'
 import { applyDelta } from '#federation/codecs/deltas/apply-delta.ts'
@@ -112,7 +113,7 @@ it.each([
     failedVersion: 0,
   }
   stream.write({
-    softwareVersion: 'test',
+    softwareVersion: RELEASE,
     models: [{ ...names, version: before.version, digest: before.digest }],
   })
   await until(() => deltaRequests.length > 0)

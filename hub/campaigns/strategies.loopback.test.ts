@@ -12,7 +12,8 @@ import { HubHttp } from '#federation/wire/transfer/http.ts'
 import { type CampaignState, RoundState_Phase } from '#federation/wire/generated/tributary.ts'
 import { blobPath } from '#federation/wire/protocol.ts'
 import { uploadUpdate } from '#federation/wire/transfer/upload.ts'
-import { call, createClients, http, sha256 } from '../testing/clients.ts'
+import { createClients, http, sha256 } from '../testing/clients.ts'
+import { applyCampaign, applyModel, getCampaign } from '../testing/control.ts'
 import { operatorToken, podToken, tinyModel } from '../testing/fakes.ts'
 import { createFormula, type NodeUpdate, STRATEGIES } from '../testing/formulas.ts'
 import { KillableHub } from '../testing/killable-hub.ts'
@@ -113,7 +114,7 @@ class Campaigns {
     const attempt = { round, attempt: 1, participants: NODES, minimumUpdates: size, deadlineSeconds: 600 }
     const participants = NODES.map((node) => ({ node, pod: `pod-${node}` }))
     await this.#withControl(async ({ control }) => {
-      await call(control.applyModel.bind(control) as never, modelPlan(), operatorToken)
+      await applyModel(control, modelPlan(), operatorToken)
       for (const [index, strategy] of STRATEGIES.entries()) {
         const plan = campaignPlan({ uid: campaignUid(index), name: `campaign-${index}`, participants })
         const training = plan.training && {
@@ -126,7 +127,7 @@ class Campaigns {
         }
         const settings = { round: { ...attempt, rounds: ROUNDS, population: size }, training }
         const applied = { ...plan, ...settings, evaluationDeadlineSeconds: 1 }
-        await call(control.applyCampaign.bind(control) as never, applied, operatorToken)
+        await applyCampaign(control, applied, operatorToken)
       }
     })
     await until(async () => (await this.#states()).every(({ current }) => current?.round === round))
@@ -172,9 +173,8 @@ class Campaigns {
 
   async #states(): Promise<CampaignState[]> {
     return this.#withControl(async ({ control }) => {
-      const get = control.getCampaign.bind(control) as never
       return Promise.all(
-        STRATEGIES.map(async (_, index) => call(get, { uid: campaignUid(index) }, operatorToken)),
+        STRATEGIES.map(async (_, index) => getCampaign(control, { uid: campaignUid(index) }, operatorToken)),
       )
     })
   }

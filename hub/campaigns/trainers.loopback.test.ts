@@ -53,8 +53,11 @@ function plan(round: number, changes: Partial<CampaignPlan> = {}, nodes = ['a', 
 }
 
 function connect(node: string, campaign = CAMPAIGN): TestParticipant {
-  return new TestParticipant(scenario.clients.participation, podToken(node), campaign, { hasTrainer: true })
+  return new TestParticipant(scenario.clients.participation, podToken(node), campaign)
 }
+
+const connectOld = (node: string): TestParticipant =>
+  new TestParticipant(scenario.clients.participation, podToken(node), CAMPAIGN, { softwareVersion: '0.5.0' })
 
 async function upload(
   node: string,
@@ -152,10 +155,10 @@ describe('older programs', () => {
   it.each([
     { name: 'training', changes: {} },
     { name: 'an Evaluation task', changes: evaluation },
-  ])('gives a pod without a trainer no work in $name, and fails it in every attempt', async ({ changes }) => {
+  ])('gives a pod that is too old no work in $name, and fails it in every attempt', async ({ changes }) => {
     const first = plan(1, changes, ['a'])
     await scenario.applyCampaign(first)
-    const old = scenario.participant('a')
+    const old = connectOld('a')
     for (const attempt of [1, 2]) {
       await scenario.applyCampaign({ ...first, round: first.round && { ...first.round, attempt } })
       await until(async () => {
@@ -163,8 +166,8 @@ describe('older programs', () => {
         return current?.attempt === attempt && current.reason === 'QuorumOutOfReach'
       })
       expect(await waitForFailure('a')).toMatchObject({
-        failureReason: 'TrainerNotSupported',
-        failureMessage: expect.stringContaining('upgrade the edge image') as unknown,
+        failureReason: 'ReleaseTooOld',
+        failureMessage: expect.stringContaining('runs release 0.5.0') as unknown,
       })
     }
     expect(new Set(old.assignments.map(({ kind }) => kind?.$case))).toEqual(new Set(['idle']))
@@ -175,8 +178,8 @@ describe('older programs', () => {
     const a = connect('a')
     await upload('a', await a.waitFor('train'))
     await a.waitFor('evaluate')
-    scenario.participant('a')
-    expect((await waitUntilDone(1)).current?.noMetrics).toContain('TrainerNotSupported')
+    connectOld('a')
+    expect((await waitUntilDone(1)).current?.noMetrics).toContain('ReleaseTooOld')
   })
 
   it('gives an older edge controller no plan, and serves its nodes until it is upgraded', async () => {
@@ -184,10 +187,10 @@ describe('older programs', () => {
     await scenario.applyCampaign(plan(1, { tiers: [zone] }))
     const a = connect('a')
     await a.waitForIdle('WaitingForController')
-    const old = new TestEdgeController(scenario, 'east', { supportsTrainers: false })
+    const old = new TestEdgeController(scenario, 'east', { softwareVersion: '0.5.0' })
     await a.waitFor('train')
     expect((await scenario.campaign()).tiers).toMatchObject([
-      { connected: true, problemReason: 'TrainerNotSupported' },
+      { connected: true, problemReason: 'ReleaseTooOld' },
     ])
     await scenario.applyCampaign(plan(1, { tiers: [{ ...zone, epoch: 2, pod: 'pod-of-east-2' }] }))
     await old.ended
@@ -196,12 +199,6 @@ describe('older programs', () => {
     await new TestEdgeController(scenario, 'east', { epoch: 2 }).waitFor(({ basis }) => basis !== undefined)
     expect(await a.waitFor('parent')).toMatchObject({ epoch: 2 })
     expect((await scenario.campaign()).tiers).toMatchObject([{ problemReason: '' }])
-  })
-
-  it("still gives an older edge controller the built-in engine's campaigns", async () => {
-    await scenario.applyCampaign({ tiers: [tierNode('east', ['a'])] })
-    const old = new TestEdgeController(scenario, 'east', { supportsTrainers: false })
-    expect((await old.waitFor(({ basis }) => basis !== undefined)).plan?.uid).toBe(CAMPAIGN)
   })
 })
 

@@ -55,7 +55,14 @@ it('stops listing a node as unable to reach its controller once the node leaves 
     campaign.presence.controllers.recordUnreachable(node, campaign.plan.tiers[0]!, LOST_AFTER_MS)
   expect(problem()).toBe('nodes that cannot reach east.invalid:7443 fell back to the hub: a, b')
   const short = { problemReason: 'QuorumNotReached', problemMessage: '0 of 2 nodes submitted an update' }
-  const report = { round: 1, attempt: 1, participants: new Map(), givenUp: [], ...short }
+  const report = {
+    round: 1,
+    attempt: 1,
+    participants: new Map(),
+    contactsMs: new Map(),
+    givenUp: [],
+    ...short,
+  }
   campaign.presence.controllers.report('east', report)
   expect(problem()).toBe('nodes that cannot reach east.invalid:7443 fell back to the hub: a, b')
   await campaign.applyPlan(plan(['b']), 0)

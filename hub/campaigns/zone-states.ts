@@ -1,9 +1,6 @@
 // Builds the edge controller states reported to the operator, one short entry per zone.
-import { getPlanType } from '#federation/campaign-types.ts'
-import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { TierState } from '#federation/wire/generated/tributary.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
-import { isProtected } from '#federation/coordinator/plan/protection.ts'
 import type { PlannedZone } from '#federation/coordinator/plan/zones.ts'
 import { getZoneMap } from '#federation/coordinator/plan/zone-map.ts'
 import { formatList } from '#util/text/shorten.ts'
@@ -23,9 +20,7 @@ function buildZoneState(campaign: Campaign, zone: PlannedZone): TierState {
   const round = current?.number ?? 0
   const states = report?.round === round ? [...report.participants.values()] : []
   const received = states.filter(({ updateAccepted }) => updateAccepted)
-  const ofType = getPlanType(plan).capability === 'trees' ? 'trees' : 'trainers'
-  const { reason, message } = CAPABILITIES[isProtected(plan) ? 'protection' : ofType].controller.failure
-  const outdated = { problemReason: reason, problemMessage: message }
+  const outdated = controllers.getReleaseProblem(name)
   return {
     name,
     epoch,
@@ -35,7 +30,9 @@ function buildZoneState(campaign: Campaign, zone: PlannedZone): TierState {
     received: received.length,
     wanted: current?.attempt.participants.filter((node) => members.has(node)).length ?? 0,
     delivered: [...(current?.sums.values() ?? [])].some(({ tier }) => tier === name),
-    ...(controllers.isOutdated(name) ? outdated : getZoneProblem(campaign, zone)),
+    ...(outdated
+      ? { problemReason: outdated.reason, problemMessage: outdated.message }
+      : getZoneProblem(campaign, zone)),
   }
 }
 
@@ -46,7 +43,7 @@ function getZoneProblem(
 ): Pick<TierState, 'problemReason' | 'problemMessage'> {
   const { plan } = campaign
   const { controllers } = campaign.presence
-  const { problemReason = '', problemMessage = '' } = getReportedProblem(campaign, zone) ?? {}
+  const { problemReason = '', problemMessage = '' } = controllers.getReport(zone.name) ?? {}
   const members = getZoneMap(plan).members(zone.name)
   // Ignore nodes that left the zone or campaign, because they will never report recovery.
   const isInZone = (node: string): boolean => members.has(node) && campaign.getPod(node) !== undefined
@@ -57,14 +54,4 @@ function getZoneProblem(
   const address = controllers.getEndpoint(zone)?.address ?? ''
   const message = `nodes that cannot reach ${address} fell back to the hub: ${formatList(nodes, MAX_NAMED_NODES)}`
   return { problemReason: 'Unreachable', problemMessage: message }
-}
-
-function getReportedProblem(
-  { plan, presence }: Campaign,
-  zone: PlannedZone,
-): Pick<TierState, 'problemReason' | 'problemMessage'> | undefined {
-  const report = presence.controllers.getReport(zone.name)
-  if (plan.offlineSeconds === undefined || report?.problemReason !== '' || report.contactsMs) return report
-  const { reason, message } = CAPABILITIES.offlineSeconds.controller.failure
-  return { problemReason: reason, problemMessage: message }
 }

@@ -1,4 +1,5 @@
 // The latest report of each collector, by DeviceProfile. In memory only: collectors resend their state on reconnect.
+import { checkRelease } from '#federation/releases.ts'
 import { sumCounts } from '#federation/wire/reports/data-report.ts'
 import type { CollectionState, CollectorProblem, OfferReport } from '#federation/wire/generated/tributary.ts'
 import { sumBy } from '#util/sum.ts'
@@ -113,7 +114,6 @@ export class Collectors {
         .slice(0, MAX_PROBLEMS),
       troubled: troubled.length,
       ...sumReasons(nodes.map(([, { reasons }]) => reasons)),
-      // Set for any collector, so that the operator can tell this hub from an older one.
       ...(nodes.length > 0 && {
         offers: summarizeOffers(nodes.map(([node, { offers }]) => ({ node, offers }))),
         sources: sumSources(nodes),
@@ -143,18 +143,21 @@ function summarizeReport({
   sensors,
   actuators,
   offers,
+  softwareVersion,
 }: ValidCollectorReport): Omit<ReportSummary, 'connection' | keyof CollectorView> {
   const sum = (field: Outcome | 'devices'): number => sumBy(sensors, (sensor) => sensor[field])
+  const tooOld = checkRelease('collector', softwareVersion)
+  const problems = [...sensors, ...actuators]
+    .filter(({ problemReason }) => problemReason !== '')
+    .map(({ name, problemReason, problemMessage }) => ({
+      source: name,
+      reason: problemReason,
+      message: problemMessage,
+    }))
   return {
     devices: sum('devices'),
     failSafeDevices: sumBy(actuators, ({ failSafe }) => failSafe),
-    problems: [...sensors, ...actuators]
-      .filter(({ problemReason }) => problemReason !== '')
-      .map(({ name, problemReason, problemMessage }) => ({
-        source: name,
-        reason: problemReason,
-        message: problemMessage,
-      })),
+    problems: tooOld ? [{ source: 'collector', ...tooOld }, ...problems] : problems,
     counts: {
       rows: sum('rows'),
       refused: sum('refused'),
@@ -188,7 +191,6 @@ function getChangeKey({ devices, problems, reasons, offers, report }: ReportSumm
     devices,
     report.actuators.map(({ name, failSafe }) => [name, failSafe]),
     report.sensors.map(({ name }) => name),
-    // Collectors of 0.2.0 report no reasons.
     Math.floor(Math.log2(sumCapped(report.sensors, countDropped))),
     problems.map((problem) => [problem.source, problem.reason, getCause(problem)]),
     magnitudes,

@@ -2,6 +2,7 @@ import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { RELEASE } from '#federation/releases.ts'
 import { validateModelPlan } from '#federation/coordinator/plan/plan.ts'
 import { Model } from '../models/stored-model.ts'
 import { createFleet } from '../testing/fakes.ts'
@@ -61,7 +62,8 @@ describe('Fleet', () => {
     const upcoming = { ...version, version: 2, digest: `sha256:${'2'.repeat(64)}` }
     model.getTarget = () => ({ version, manifest: blob, upcoming })
     fleet.setServingNodes(model, [], ['a', 'b'])
-    for (const node of ['a', 'b']) fleet.report(node, [{ ...report, digest: blob.digest }])
+    for (const node of ['a', 'b'])
+      fleet.report(node, { release: RELEASE, served: [{ ...report, digest: blob.digest }] })
     const prefetched = () => ['a', 'b'].map((node) => fleet.getDesired(node)[0]?.upcoming?.blobs)
     const expected = [[blob, { digest: upcoming.digest, size: 1 }], undefined]
     expect(prefetched()).toEqual(expected)
@@ -79,7 +81,7 @@ describe('Fleet', () => {
     expect(fleet.getDesired('a')[0]?.threads).toBe(4)
     const details = { counts: [], heldSinceUnixMs: 0, preparedVersion: 0, floorUnixMs: 0 }
     const states = [undefined, 2, 2, undefined].map((threads) => {
-      fleet.report('a', [{ ...report, details: { ...details, threads } }])
+      fleet.report('a', { release: RELEASE, served: [{ ...report, details: { ...details, threads } }] })
       return model.agents.all()[0]?.threads
     })
     expect([states, changes]).toEqual([[undefined, 2, 2, undefined], 3])
@@ -94,11 +96,11 @@ describe('Fleet', () => {
     for (const node of ['a', 'b']) {
       fleet.setConnected(node, true)
       fleet.setConnected(node, true)
-      fleet.report(node, [report])
-      fleet.report(node, [report, { ...report, name: 'other' }])
+      fleet.report(node, { release: RELEASE, served: [report] })
+      fleet.report(node, { release: RELEASE, served: [report, { ...report, name: 'other' }] })
     }
     expect(changes).toBe(2)
-    fleet.report('a', [{ ...report, failureReason: 'LoadFailed' }])
+    fleet.report('a', { release: RELEASE, served: [{ ...report, failureReason: 'LoadFailed' }] })
     expect(changes).toBe(3)
     expect(model.agents.all()).toMatchObject([{ node: 'a', connected: true, failureReason: 'LoadFailed' }])
     await fleet.stop()
@@ -108,7 +110,7 @@ describe('Fleet', () => {
     const fleet = createFleet()
     const model = await createModel('a')
     fleet.setServingNodes(model, [], ['a'])
-    fleet.report('a', [report])
+    fleet.report('a', { release: RELEASE, served: [report] })
     fleet.setServingNodes(model, ['a'], [])
     expect(model.agents.all()).toEqual([])
     await fleet.stop()
@@ -120,8 +122,8 @@ describe('persisted agent states', () => {
     const fleet = createFleet()
     const model = await createModel('a', 'b')
     fleet.setServingNodes(model, [], ['a', 'b'])
-    fleet.report('a', [report])
-    fleet.report('b', [{ ...report, version: 2 }])
+    fleet.report('a', { release: RELEASE, served: [report] })
+    fleet.report('b', { release: RELEASE, served: [{ ...report, version: 2 }] })
     await fleet.stop()
     expect(await readdir(model.directory)).toEqual(['agents.json', 'plan.json', 'versions'])
     const again = await Model.load(model.directory, 7)
@@ -161,7 +163,8 @@ describe('persisted agent states', () => {
     const model = await createModel(...nodes)
     const fleet = createFleet()
     fleet.setServingNodes(model, [], nodes)
-    for (const node of nodes) fleet.report(node, [{ ...report, failureMessage: 'é'.repeat(500_000) }])
+    for (const node of nodes)
+      fleet.report(node, { release: RELEASE, served: [{ ...report, failureMessage: 'é'.repeat(500_000) }] })
     await fleet.stop()
     expect((await Model.load(model.directory, 0))?.agents.all()).toHaveLength(15)
   })

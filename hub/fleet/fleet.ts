@@ -3,8 +3,8 @@
 import type { Logger } from 'pino'
 import { SerialQueue } from '#util/serial-queue.ts'
 import type { WallClock } from '#util/clock.ts'
-import type { DesiredModel, Parent, ServedModel } from '#federation/wire/generated/tributary.ts'
-import { explainIfOutdated } from './outdated-agents.ts'
+import { checkRelease, RELEASE_TOO_OLD, type ReleaseProblem } from '#federation/releases.ts'
+import { type DesiredModel, type Parent, ServedModel } from '#federation/wire/generated/tributary.ts'
 import { Prefetches } from './prefetches.ts'
 import type { Model } from '../models/stored-model.ts'
 import type { SwitchPolicy } from '../rollout/target.ts'
@@ -12,6 +12,11 @@ import type { SwitchPolicy } from '../rollout/target.ts'
 /** A node's desired model. Times are absolute, so the value does not change as the clock advances. */
 export interface Desired extends Omit<DesiredModel, 'rules'> {
   readonly handling: SwitchPolicy | undefined
+}
+
+export interface NodeReport {
+  readonly release: string
+  readonly served: readonly ServedModel[]
 }
 
 export interface FleetContext {
@@ -31,6 +36,16 @@ const STALE_MANIFEST_REASONS = new Set(['VersionRollback', 'VersionConflict'])
 
 const isNamed = ({ plan }: Model, namespace: string, name: string): boolean =>
   plan.namespace === namespace && plan.name === name
+
+/** An agent that is too old is reported for each of the node's models, even for one that it has never installed. */
+function withProblem(served: ServedModel | undefined, { reason, message }: ReleaseProblem): ServedModel {
+  return {
+    ...(served ?? ServedModel.create()),
+    failureReason: reason,
+    failureMessage: message,
+    failedVersion: 0,
+  }
+}
 
 export class Fleet {
   readonly #context: FleetContext
@@ -102,21 +117,22 @@ export class Fleet {
   }
 
   /** Records an agent's report. Models that the node should not serve are ignored. */
-  report(node: string, served: readonly ServedModel[], lastReportMs = this.#context.clock.now()): void {
-    for (const { namespace, name, details, ...loaded } of served) {
-      for (const model of this.#getModels(node)) {
-        if (!model.isActive || !isNamed(model, namespace, name)) continue
-        const change = model.agents.report(
-          { node, ...explainIfOutdated(loaded, model.versions), lastReportMs },
-          details,
-        )
-        if (STALE_MANIFEST_REASONS.has(loaded.failureReason)) this.#context.onStaleManifest(model, node)
-        if (change !== 'nothing') model.rollout?.queueReconcile()
-        if (change !== 'news') continue
-        model.deltas?.onReport(node)
-        this.#scheduleSave(model)
-        this.#context.onAgentChange(model)
-      }
+  report(node: string, { release, served }: NodeReport, lastReportMs = this.#context.clock.now()): void {
+    for (const model of this.#getModels(node)) {
+      const problem = checkRelease('agent', release, model.plan.need)
+      const found = served.find(({ namespace, name }) => isNamed(model, namespace, name))
+      // An upgraded agent reports nothing about a model that it has not installed, so its old problem is cleared here.
+      const wasTooOld = model.agents.of(node).record?.failureReason === RELEASE_TOO_OLD
+      const report = problem ? withProblem(found, problem) : (found ?? (wasTooOld && ServedModel.create()))
+      if (!model.isActive || !report) continue
+      const { namespace: _namespace, name: _name, details, ...loaded } = report
+      const change = model.agents.report({ node, ...loaded, lastReportMs }, details)
+      if (STALE_MANIFEST_REASONS.has(loaded.failureReason)) this.#context.onStaleManifest(model, node)
+      if (change !== 'nothing') model.rollout?.queueReconcile()
+      if (change !== 'news') continue
+      model.deltas?.onReport(node)
+      this.#scheduleSave(model)
+      this.#context.onAgentChange(model)
     }
   }
 

@@ -1,4 +1,5 @@
 // Tests which messages an agent receives about a version delta. The test uses real TLS.
+import { RELEASE } from '#federation/releases.ts'
 import { expect, it } from 'vitest'
 import { agentToken, tinyCompiler } from '../testing/fakes.ts'
 import { modelPlan, Scenario, until } from '../testing/scenario.ts'
@@ -15,7 +16,7 @@ it('announces a new version at once and its delta later, but sends no message ju
     const report = (version: number, digest = ''): void => {
       const served = { namespace: 'city', name: 'traffic', version, digest }
       const failure = { failureReason: '', failureMessage: '', failedVersion: 0 }
-      stream.write({ softwareVersion: 'test', models: [{ ...served, ...failure }] })
+      stream.write({ softwareVersion: RELEASE, models: [{ ...served, ...failure }] })
     }
     report(1, first?.digest)
     await until(async () => (await scenario.model()).agents.length === 1)

@@ -1,5 +1,5 @@
 // Describes a model to the operator. Pure.
-import { announce } from '#federation/capabilities/flags.ts'
+import { MODEL_FLAGS } from '#federation/wire/released-flags.ts'
 import { MAX_IMPORTS } from '#federation/artifact/origin.ts'
 import { summarizePrivacy } from '#federation/artifact/privacy.ts'
 import { limitFailureMessages } from '#federation/coordinator/nodes/failure-messages.ts'
@@ -19,7 +19,6 @@ import { getSourceState } from './imports/source-state.ts'
 import type { Model } from './stored-model.ts'
 
 const MAX_VERSIONS_SHOWN = 20
-const SUPPORTED = announce('ModelState')
 const AWAITING_PUSH = {
   reason: 'AwaitingPush',
   message: 'the model has no file yet: set spec.source, or run kubectl tributary push',
@@ -45,7 +44,7 @@ export function buildModelState(model: Model): ModelState {
     changedFile: getChangedFile(model),
     retention: getRetentionState(model),
     createdUnixMs: model.createdUnixMs,
-    ...SUPPORTED,
+    ...MODEL_FLAGS,
     ...(latest?.format && { format: latest.format }),
   }
 }
@@ -84,7 +83,7 @@ function countParameters({ base, admission }: Model): number {
 function explainIfStranded(model: Model, agent: AgentState): AgentState {
   if (!model.strandedNodes.has(agent.node)) return agent
   const { candidate = 0, stable = model.latest?.version ?? 0 } = model.rollout?.state ?? {}
-  const remedy = `upgrade the agent, or add ${agent.version} to spec.recovery.skipVersions to roll back`
+  const remedy = `restore the hub's volume, or add ${agent.version} to spec.recovery.skipVersions to roll back`
   const failureMessage = `keeps version ${agent.version}, which the hub has lost and this agent cannot upload: ${remedy}`
   return { ...agent, failureReason: 'HubDataLost', failureMessage, failedVersion: candidate || stable }
 }
@@ -96,7 +95,6 @@ function getPhase(model: Model): Pick<ModelState, 'phase' | 'reason' | 'message'
     reason,
     message,
   })
-  // An older operator shows this as SourceUnreachable, with the reason and the message.
   if (pending) return inPhase(ModelState_Phase.UNREACHABLE, pending)
   if (model.isFrozen) return inPhase(ModelState_Phase.ADMITTING)
   if (admission?.outcome === 'Ready') return inPhase(ModelState_Phase.READY)
@@ -108,7 +106,7 @@ function getPhase(model: Model): Pick<ModelState, 'phase' | 'reason' | 'message'
 export function unknownModel(uid: string): ModelState {
   const phase = ModelState_Phase.UNKNOWN
   const empty = { reason: '', message: '', versions: [], agents: [], parameterCount: 0, places: [] }
-  return { uid, phase, ...empty, ...SUPPORTED, retention: { stored: 0, pruned: 0, volumeWarning: '' } }
+  return { uid, phase, ...empty, ...MODEL_FLAGS, retention: { stored: 0, pruned: 0, volumeWarning: '' } }
 }
 
 export function toModelVersion(record: VersionRecord): ModelVersion {

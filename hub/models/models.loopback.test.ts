@@ -1,6 +1,7 @@
 // The model lifecycle over real TLS: download, rejection, publishing, signing, and distribution to serving nodes.
 import { generateKeyPairSync } from 'node:crypto'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { RELEASE } from '#federation/releases.ts'
 import { verifyManifest } from '#federation/artifact/manifest.ts'
 import { ModelState_Phase } from '#federation/wire/generated/tributary.ts'
 import { call } from '../testing/clients.ts'
@@ -71,7 +72,7 @@ describe('model lifecycle', () => {
       digest: `sha256:${'0'.repeat(64)}`,
       ...loaded,
     }
-    stream.write({ softwareVersion: 'test', models: [served] })
+    stream.write({ softwareVersion: RELEASE, models: [served] })
     await until(async () => (await scenario.model()).agents.length > 0)
     const agent = { node: 'a', version: 1, connected: true, silentSinceUnixMs: 0 }
     expect((await scenario.model()).agents).toMatchObject([agent])
@@ -121,7 +122,7 @@ describe('agent whose current manifest has a signing time in the future', () => 
     const rejection = { failureReason: 'VersionRollback', failureMessage: '', failedVersion: 1 }
     const details = { counts: [], heldSinceUnixMs: 0, preparedVersion: 0, floorUnixMs }
     const model = { namespace: 'city', name: 'traffic', version: 0, digest: '', ...rejection, details }
-    ahead.stream.write({ softwareVersion: 'test', models: [model] })
+    ahead.stream.write({ softwareVersion: RELEASE, models: [model] })
     await until(() => ahead.desired.length === 2)
     const digest = ahead.desired[1]?.models[0]?.manifest?.digest ?? ''
     const envelope = JSON.parse((await scenario.blob(digest, agentToken('a'))).body.toString()) as {
@@ -140,7 +141,7 @@ describe('invalid agent report', () => {
     const ended = new Promise<unknown>((resolve) => stream.once('error', resolve))
     const loaded = { failureReason: '', failureMessage: '', failedVersion: 0 }
     const served = { namespace: 'city', name: 'traffic', version: 1, ...loaded }
-    stream.write({ softwareVersion: 'test', models: [{ ...served, digest: 'x'.repeat(3_000_000) }] })
+    stream.write({ softwareVersion: RELEASE, models: [{ ...served, digest: 'x'.repeat(3_000_000) }] })
     const details = expect.stringContaining('models.0.digest') as string
     expect(await ended).toMatchObject({ code: 3, details })
     expect((await scenario.model()).agents).toEqual([])

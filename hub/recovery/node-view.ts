@@ -1,5 +1,6 @@
 // Tracks the reports of one node's agent and applies node-guard.ts to each of the node's models.
 import type { Logger } from 'pino'
+import { checkRelease } from '#federation/releases.ts'
 import type { ServedModel, UploadRequest } from '#federation/wire/generated/tributary.ts'
 import type { Desired } from '../fleet/fleet.ts'
 import type { Model } from '../models/stored-model.ts'
@@ -62,14 +63,17 @@ export class NodeView {
   }
 
   /** Returns the desired models that are safe to send, or undefined if nothing should be sent yet. */
-  guard(desired: readonly Desired[]): Desired[] | undefined {
+  guard(desired: readonly Desired[], release: string): Desired[] | undefined {
     const { recovery } = this.#context
     const models = new Map(desired.map((model) => [modelKey(model), model]))
     const installed = this.#listInstalled()
+    const withheld = new Set<string>()
     for (const key of models.keys()) {
       const model = recovery.getActiveModel(key)
-      // Do not install a model from hub state that may be stale.
-      if (!installed.has(key) && (model?.isFrozen || model?.mayBeOutdated)) models.delete(key)
+      if (checkRelease('agent', release, model?.plan.need)) withheld.add(key)
+      // Do not install a model from hub state that may be stale, or on an agent that would ignore one of its fields.
+      const isUnsafe = withheld.has(key) || model?.isFrozen || model?.mayBeOutdated
+      if (isUnsafe && !installed.has(key)) models.delete(key)
     }
     for (const [key, each] of installed) {
       const model = recovery.getActiveModel(key)
@@ -82,7 +86,7 @@ export class NodeView {
       })
       if (model) this.#markStranded(model, each, verdict)
       if (verdict === 'wait') return undefined
-      if (verdict === 'keep') models.set(key, keepInstalled(key, each, model))
+      if (verdict === 'keep' || withheld.has(key)) models.set(key, keepInstalled(key, each, model))
       else if (model?.isFrozen) models.delete(key)
     }
     return [...models.values()]

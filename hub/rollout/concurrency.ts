@@ -1,5 +1,4 @@
-// Decides which nodes are sent a higher version now, within the concurrency limit. Older agents cannot defer a switch,
-// so the hub sends them a version only during a window and only if no confirmation is required. Pure.
+// Decides which nodes are sent a higher version now, within the concurrency limit. Pure.
 import {
   getInstalledVersion,
   resolveCount,
@@ -10,8 +9,8 @@ import {
 export interface NotifyOptions {
   readonly version: number
   readonly maxConcurrent: number
-  /** Whether the node can be sent the version without switching earlier than allowed. */
-  readonly canNotify: (node: string) => boolean
+  /** Whether nodes can be sent the version without switching earlier than allowed. */
+  readonly canNotify: boolean
   /** Whether the agent has failed to load the version. Such a failure frees the node's download slot. */
   readonly hasFailedToLoad: (node: FleetNode) => boolean
 }
@@ -31,7 +30,7 @@ export function selectNodesToNotify(
   for (const node of nodes) {
     const { name, isConnected } = node
     const loaded = getInstalledVersion(node)
-    if (loaded !== version && !canNotify(name)) continue
+    if (loaded !== version && !canNotify) continue
     const isDone = loaded === version || hasFailedToLoad(node) || node.preparedVersion === version
     if (!isDone && fetching >= maxConcurrent) continue
     notified.add(name)

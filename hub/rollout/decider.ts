@@ -212,7 +212,6 @@ export class Decider {
     if (!plan) return Number.POSITIVE_INFINITY
     const next = buildDecision(rules, plan, {
       nodes,
-      fleet: this.#fleet,
       nowMs,
       versions: toNumbers(versions),
     })

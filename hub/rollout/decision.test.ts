@@ -17,28 +17,27 @@ const CONNECTED = {
   failedVersion: 0,
 }
 
-/** Both nodes serve version 1. Node `old` runs an older agent release. */
+/** Both nodes serve version 1. */
 function decide(rollout: object, progress: Progress, overrides: object = {}): Decision {
   const rules = parseRules({ rollout: JSON.stringify(rollout), steps: [], heldNodes: [] })
-  const nodes = ['new', 'old'].map((name) => ({ ...CONNECTED, name, version: 1, ...overrides }))
+  const nodes = ['a', 'b'].map((name) => ({ ...CONNECTED, name, version: 1, ...overrides }))
   const evaluateGate = (): never => expect.unreachable()
   const plan = planRollout({ spec: rules.spec, versions: [1, 2], progress, nodes, nowMs: NOON, evaluateGate })
-  const fleet = { canDeferSwitch: (node: string) => node === 'new' }
-  return buildDecision(rules, plan!, { nodes, fleet, nowMs: NOON, versions: [1, 2] })
+  return buildDecision(rules, plan!, { nodes, nowMs: NOON, versions: [1, 2] })
 }
 
 const CASES = [
-  { what: 'no restrictions', rollout: {}, recipients: ['new', 'old'], reason: 'RollingOut' },
+  { what: 'no restrictions', rollout: {}, recipients: ['a', 'b'], reason: 'RollingOut' },
   {
     what: 'an open window',
     rollout: { windows: [AT_NOON] },
-    recipients: ['new', 'old'],
+    recipients: ['a', 'b'],
     reason: 'RollingOut',
   },
   {
     what: 'a closed window',
     rollout: { windows: [AT_NIGHT] },
-    recipients: ['new'],
+    recipients: ['a', 'b'],
     reason: 'WaitingForWindow',
   },
   {
@@ -56,10 +55,10 @@ const CASES = [
   {
     what: 'confirmation required',
     rollout: { requireConfirmation: true },
-    recipients: ['new'],
+    recipients: ['a', 'b'],
     reason: 'RollingOut',
   },
-  { what: 'concurrency 1', rollout: { concurrency: 1 }, recipients: ['new'], reason: 'RollingOut' },
+  { what: 'concurrency 1', rollout: { concurrency: 1 }, recipients: ['a'], reason: 'RollingOut' },
   { what: 'a paused rollout', rollout: { paused: true }, recipients: [], reason: 'Paused' },
 ]
 
@@ -74,27 +73,21 @@ describe.each(CASES)('with $what', ({ rollout, recipients, reason }) => {
     { how: 'a pinned version', pin: { version: 2 }, stable: 1 },
   ])('applies the same restrictions when nodes catch up to $how', ({ pin, stable }) => {
     const decision = decide({ ...rollout, ...pin }, { stable, refused: [] })
-    const moving = ['new', 'old'].filter((node) => !keepsVersion(decision, node))
+    const moving = ['a', 'b'].filter((node) => !keepsVersion(decision, node))
     expect([moving, decision.state.reason]).toEqual([recipients, reason])
   })
 
   it('moves all nodes off a rejected version', () => {
     const refused = [{ version: 1, reason: 'GateFailed', message: '', atMs: 0 }]
     const decision = decide(rollout, { stable: 2, refused })
-    expect([keepsVersion(decision, 'old'), getSwitchPolicy(decision, 'new')]).toEqual([false, undefined])
+    expect([keepsVersion(decision, 'b'), getSwitchPolicy(decision, 'a')]).toEqual([false, undefined])
   })
 })
 
 it('applies windows and confirmation to a node that catches up to the stable version', () => {
   const decision = decide({ windows: [AT_NIGHT], requireConfirmation: true }, { stable: 2, refused: [] })
   const switchTime = { opensMs: Date.UTC(2026, 5, 2, 2) }
-  expect(getSwitchPolicy(decision, 'new')).toMatchObject({ switchTime, confirm: true })
-})
-
-it('lists agents that are too old to support confirmation', () => {
-  const { state } = decide({ requireConfirmation: true }, { stable: 1, refused: [] }, { name: 'old' })
-  expect(state.reason).toBe('AwaitingConfirmation')
-  expect(state.message).toContain('upgrade the agents on old')
+  expect(getSwitchPolicy(decision, 'a')).toMatchObject({ switchTime, confirm: true })
 })
 
 it('does not send a new version to a disconnected node', () => {

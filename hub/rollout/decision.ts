@@ -1,6 +1,5 @@
 // Turns a plan into a per-node decision: which nodes are sent a version now, and which nodes need an update.
 import type { RolloutState } from '#federation/wire/generated/tributary.ts'
-import type { FleetView } from './fleet-view.ts'
 import { waitsOnNode, type Plan } from './planner/types.ts'
 import { forgetNotified } from './planner/canaries.ts'
 import { isRejected, isRolledBack } from './planner/progress.ts'
@@ -28,7 +27,6 @@ export interface Decision {
 
 export interface Observation {
   readonly nodes: readonly FleetNode[]
-  readonly fleet: Pick<FleetView, 'canDeferSwitch'>
   readonly nowMs: number
   readonly versions: readonly number[]
 }
@@ -41,7 +39,7 @@ export function findSwitchTime({ windows, windowProblem }: Rules, nowMs: number)
 export function buildDecision(
   rules: Rules,
   plan: Plan,
-  { nodes: observed, fleet, nowMs, versions }: Observation,
+  { nodes: observed, nowMs, versions }: Observation,
 ): Decision {
   const { candidate, stable } = plan.progress
   const nodes = forgetNotified(observed, plan.forgotten)
@@ -52,8 +50,7 @@ export function buildDecision(
   const notifyOptions = (version: number, count: number): NotifyOptions => ({
     version,
     maxConcurrent: getMaxConcurrent(rules.concurrency, count),
-    canNotify: (node) =>
-      !isNeverOpen && (fleet.canDeferSwitch(node) || (isWindowOpen && !rules.spec.confirm)),
+    canNotify: !isNeverOpen,
     hasFailedToLoad: (node) =>
       version === stable ? node.problem?.version === version : isBlocked(node, version),
   })
@@ -64,7 +61,7 @@ export function buildDecision(
   const behind = nodes.filter((node) => isBehind(node, plan) && !notified.has(node.name))
   const moving = rules.spec.paused ? [] : behind.filter(({ name }) => !plan.chosen.has(name))
   const catchingUp = selectNodesToNotify(moving, notifyOptions(stable, nodes.length))
-  const state = buildRolloutState({ rules, plan, nodes, behind, switchTime, isWindowOpen, fleet, versions })
+  const state = buildRolloutState({ rules, plan, nodes, behind, switchTime, isWindowOpen, versions })
   return {
     rules,
     plan,

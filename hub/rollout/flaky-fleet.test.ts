@@ -98,7 +98,6 @@ function decide(
   })
   const decision = buildDecision(RULES, plan!, {
     nodes,
-    fleet: { canDeferSwitch: () => true },
     nowMs,
     versions: [1, 2],
   })

@@ -1,4 +1,5 @@
 // Converts agent reports into the planner's view of a model's serving nodes.
+import { RELEASE_TOO_OLD } from '#federation/releases.ts'
 import { RECONNECT_BACKOFF } from '#util/backoff.ts'
 import { isVersionFailure, type AgentView } from '../fleet/agent-states.ts'
 import type { Model } from '../models/stored-model.ts'
@@ -45,11 +46,6 @@ export class FleetView {
     return this.#model.agents.of(node).details?.floorUnixMs ?? 0
   }
 
-  /** Whether the agent enforces windows and confirmations itself. Older agents switch immediately. */
-  canDeferSwitch(node: string): boolean {
-    return this.#model.agents.of(node).details !== undefined
-  }
-
   /** Returns all serving nodes in the selection order for this version. */
   nodes(version: number, { held, notified, nowMs }: NodeContext): FleetNode[] {
     const digests = this.#mapDigests()
@@ -68,7 +64,8 @@ export class FleetView {
         notifiedMs: this.#notifiedMs.get(name),
         lastFailedVersion: view.lastFailedVersion,
         receivedVersion: view.receivedVersion,
-        isHeld: held.has(name) || (details?.heldSinceUnixMs ?? 0) > 0,
+        // An agent that is too old gets no version, so it must not become a canary or occupy a download slot.
+        isHeld: held.has(name) || (details?.heldSinceUnixMs ?? 0) > 0 || problem?.reason === RELEASE_TOO_OLD,
         isReportStale: view.isReportStale === true,
         isUnseen: view.isUnseen === true,
         ...(followers.has(name) && { isFollower: true }),

@@ -1,5 +1,6 @@
 // Rollouts to fake agents over real TLS: steps, rollback after a failed gate, and resuming after a hub restart.
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest'
+import { RELEASE } from '#federation/releases.ts'
 import type { DesiredModels } from '#federation/wire/generated/tributary.ts'
 import { Link } from '#federation/wire/testing/link.ts'
 import { bearer, createClients } from '../testing/clients.ts'
@@ -86,7 +87,7 @@ it.each([
   const { digest = '' } = (await scenario.model()).versions[0] ?? {}
   const loaded = { namespace: 'city', name: 'traffic', version: 1, digest }
   const failure = { failureReason: '', failureMessage: '', failedVersion: 0 }
-  stream.write({ softwareVersion: 'test', models: [{ ...loaded, ...failure }] })
+  stream.write({ softwareVersion: RELEASE, models: [{ ...loaded, ...failure }] })
   await until(reasonIs('AllAgentsUpdated'))
   if (!isReached) link.silence()
   await scenario.publishNext()

@@ -1,7 +1,6 @@
 // Builds the rollout status that the hub reports to the operator.
 import { RolloutState, type StepNode } from '#federation/wire/generated/tributary.ts'
-import type { FleetView } from './fleet-view.ts'
-import { formatNodes, formatSome, type Plan } from './planner/types.ts'
+import { formatNodes, type Plan } from './planner/types.ts'
 import {
   findPreviousStable,
   findRollback,
@@ -13,7 +12,7 @@ import type { Rules } from './rules.ts'
 import { getInstalledVersion, hasFailed, type FleetNode } from './planner/step-nodes.ts'
 import type { TimeWindow } from '#util/cron/windows.ts'
 
-/** Reported until the first reconcile. The operator would mistake a missing status for an older hub release. */
+/** Reported until the first reconcile. A missing status tells the operator that the plan has not arrived. */
 export const INITIAL_STATE = RolloutState.fromPartial({})
 
 const MAX_STEP_NODES = 50
@@ -31,7 +30,6 @@ export interface StatusInput {
   readonly behind: readonly FleetNode[]
   readonly switchTime: TimeWindow | undefined
   readonly isWindowOpen: boolean
-  readonly fleet: Pick<FleetView, 'canDeferSwitch'>
 }
 
 export function buildRolloutState(input: StatusInput): RolloutState {
@@ -122,20 +120,15 @@ function explainWindowWait({ rules, plan, switchTime, isWindowOpen }: StatusInpu
 }
 
 function explainConfirmationWait(
-  { rules, plan, fleet }: StatusInput,
+  { rules, plan }: StatusInput,
   waiting: readonly FleetNode[],
 ): Explanation | undefined {
   const { candidate, stable } = plan.progress
-  const names = waiting.map(({ name }) => name)
-  const older = names.filter((name) => !fleet.canDeferSwitch(name))
   const fetched = waiting.filter(({ preparedVersion }) => preparedVersion === (candidate?.version ?? stable))
-  if (!rules.spec.confirm || older.length + fetched.length < names.length) return undefined
+  if (!rules.spec.confirm || fetched.length < waiting.length) return undefined
   const parts = [
     plan.message,
     ...(fetched.length > 0 ? [`waiting for confirmation on ${formatNodes(fetched)}`] : []),
-    ...(older.length > 0
-      ? [`upgrade the agents on ${formatSome(older)}: they do not support confirmation`]
-      : []),
   ]
   return { reason: 'AwaitingConfirmation', message: parts.join('; ') }
 }

@@ -13,6 +13,7 @@ import {
   type ParticipantHello,
   type ParticipantMessage,
 } from '#federation/wire/generated/tributary.ts'
+import { RELEASE } from '#federation/releases.ts'
 import { HUB_SERVER_NAME, UPLOAD_HEADERS, updatePath } from '#federation/wire/protocol.ts'
 
 export interface Endpoint {
@@ -110,10 +111,8 @@ export class TestParticipant {
     })
     const hello = {
       campaign,
-      softwareVersion: 'test',
+      softwareVersion: RELEASE,
       round: 0,
-      runsTasks: true,
-      growsTrees: true,
       ...overrides,
     }
     this.send({ kind: { $case: 'hello', value: hello } })

@@ -8,6 +8,7 @@ import type {
   TierAssignment,
   TierPlan,
 } from '#federation/wire/generated/tributary.ts'
+import { RELEASE } from '#federation/releases.ts'
 import { UPLOAD_HEADERS, updatePath } from '#federation/wire/protocol.ts'
 import { CAMPAIGN } from '#federation/coordinator/testing/plans.ts'
 import { bearer, call, http, sha256, type HttpResponse } from './clients.ts'
@@ -55,15 +56,7 @@ export class TestEdgeController {
   constructor(
     scenario: Scenario,
     zone: string,
-    {
-      epoch = 1,
-      campaign = CAMPAIGN,
-      certificate = scenario.test.authority,
-      supportsTrainers = true,
-      supportsProtection = true,
-      supportsSamplingRate = true,
-      revision = undefined as number | undefined,
-    } = {},
+    { epoch = 1, campaign = CAMPAIGN, certificate = scenario.test.authority, softwareVersion = RELEASE } = {},
   ) {
     this.zone = zone
     this.token = edgeControllerToken(zone, epoch)
@@ -82,13 +75,9 @@ export class TestEdgeController {
     const hello = {
       campaign,
       tier: zone,
-      softwareVersion: 'test',
+      softwareVersion,
       address,
       certificate,
-      supportsTrainers,
-      supportsProtection,
-      supportsSamplingRate,
-      revision,
     }
     this.send({ kind: { $case: 'hello', value: hello } })
   }

@@ -5,12 +5,12 @@ import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { Protection } from '#federation/privacy/settings.ts'
 import type {
   CampaignPlan,
-  CampaignReference,
   CampaignState,
   ControlClient,
   RoundPlan,
 } from '#federation/wire/generated/tributary.ts'
-import { call, createClients, type Endpoint } from './clients.ts'
+import { createClients, type Endpoint } from './clients.ts'
+import { applyCampaign, applyModel, getCampaign } from './control.ts'
 import { operatorToken } from './fakes.ts'
 import { modelPlan } from './scenario.ts'
 
@@ -47,19 +47,13 @@ export class MaskedCampaign {
       ...changes,
     })
     await this.#call(async (control) => {
-      await call(control.applyModel.bind(control), modelPlan({ servingNodes: [] }), operatorToken)
-      await call(control.applyCampaign.bind(control), plan, operatorToken)
+      await applyModel(control, modelPlan({ servingNodes: [] }), operatorToken)
+      await applyCampaign(control, plan, operatorToken)
     })
   }
 
   async state(): Promise<CampaignState> {
-    return this.#call(async (control) =>
-      call<CampaignReference, CampaignState>(
-        control.getCampaign.bind(control),
-        { uid: CAMPAIGN },
-        operatorToken,
-      ),
-    )
+    return this.#call(async (control) => getCampaign(control, { uid: CAMPAIGN }, operatorToken))
   }
 
   async readParameters(digest: string): Promise<Float32Array> {

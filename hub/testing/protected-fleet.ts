@@ -40,7 +40,7 @@ export class ProtectedFleet {
   /** Connects a pod that announces the campaign's settings. */
   pod(node: string): TestParticipant {
     const { protection = {} } = TransferConfiguration.parse(JSON.parse(this.#settings.training.transfer))
-    const hello = { protection: serializeProtection(protection), hasTrainer: true }
+    const hello = { protection: serializeProtection(protection) }
     const { participation } = this.#scenario.clients
     return this.#pods.getOrInsertComputed(
       node,

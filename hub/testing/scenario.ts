@@ -3,15 +3,14 @@ import {
   ModelState_Phase,
   RoundState_Phase,
   type CampaignPlan,
-  type CampaignReference,
   type CampaignState,
   type DesiredModels,
   type ModelPlan,
-  type ModelReference,
   type ModelState,
   type ModelVersion,
   type PublishRequest,
 } from '#federation/wire/generated/tributary.ts'
+import { RELEASE } from '#federation/releases.ts'
 import { CAMPAIGN, campaignPlan, MODEL } from '#federation/coordinator/testing/plans.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { blobPath } from '#federation/wire/protocol.ts'
@@ -28,6 +27,7 @@ import {
   type Endpoint,
   type TestUpdate,
 } from './clients.ts'
+import { applyCampaign, applyModel, getCampaign, getModel } from './control.ts'
 import { agentToken, operatorToken, podToken } from './fakes.ts'
 import { MODEL_URI, startTestHub, type TestHub } from './harness.ts'
 
@@ -86,16 +86,11 @@ export class Scenario {
   }
 
   async applyModel(plan = modelPlan(), token = operatorToken): Promise<ModelState> {
-    return call<ModelPlan, ModelState>(
-      this.#clients.control.applyModel.bind(this.#clients.control),
-      plan,
-      token,
-    )
+    return applyModel(this.#clients.control, plan, token)
   }
 
   async model(): Promise<ModelState> {
-    const get = this.#clients.control.getModel.bind(this.#clients.control)
-    return call<ModelReference, ModelState>(get, { uid: MODEL }, operatorToken)
+    return getModel(this.#clients.control, { uid: MODEL }, operatorToken)
   }
 
   async modelReady(): Promise<void> {
@@ -104,13 +99,11 @@ export class Scenario {
   }
 
   async applyCampaign(changes: Partial<CampaignPlan> = {}, token = operatorToken): Promise<CampaignState> {
-    const apply = this.#clients.control.applyCampaign.bind(this.#clients.control)
-    return call<CampaignPlan, CampaignState>(apply, campaignPlan(changes), token)
+    return applyCampaign(this.#clients.control, campaignPlan(changes), token)
   }
 
   async campaign(uid = CAMPAIGN): Promise<CampaignState> {
-    const get = this.#clients.control.getCampaign.bind(this.#clients.control)
-    return call<CampaignReference, CampaignState>(get, { uid }, operatorToken)
+    return getCampaign(this.#clients.control, { uid }, operatorToken)
   }
 
   async publish(round: number): Promise<ModelVersion> {
@@ -166,7 +159,7 @@ export class Scenario {
     stream.on('error', () => undefined)
     const fields = { version: 1, digest: '', failureReason: '', failureMessage: '', failedVersion: 0 }
     const models = loaded.map((name) => ({ namespace: 'city', name, ...fields }))
-    stream.write({ softwareVersion: 'test', models })
+    stream.write({ softwareVersion: RELEASE, models })
     return { desired, stream }
   }
 

@@ -93,8 +93,6 @@ interface Row extends TaskTraits, EngineTraits {
   readonly task: TaskName
   /** The value of `spec.trainer.type`. */
   readonly trainer: string
-  /** The row of capabilities.ts that the hub, edge controllers and pods must have announced. */
-  readonly capability?: 'tasks' | 'trainers' | 'trees'
   readonly allows: Features
   /** Why nodes do not evaluate the model's quantized .tflite form. Absent if they can. */
   readonly withoutQuantizedForm?: string
@@ -131,7 +129,6 @@ const BUILTIN = {
 const CONTAINER = {
   trainer: 'Container',
   settingsField: 'trainer',
-  capability: 'trainers',
   hasGraphs: false,
   usesReaders: false,
   runsUserCode: true,
@@ -177,7 +174,6 @@ const ROWS = {
     ...BUILTIN,
     trainer: 'Trees',
     settingsField: 'trees',
-    capability: 'trees',
     hasGraphs: false,
     alwaysReportsLoss: false,
     sumsIntegers: true,
@@ -195,7 +191,6 @@ const ROWS = {
     task: 'Evaluation',
     ...TASKS.Evaluation,
     ...BUILTIN,
-    capability: 'tasks',
     allows: { ...NO_FEATURES, simulation: true, sampleWeights: true },
     notCompared: 'NoTraining',
     sends: ['metrics', 'sums', 'state', 'columns'],
@@ -212,7 +207,6 @@ const ROWS = {
     ...TASKS.Statistics,
     ...BUILTIN,
     hasGraphs: false,
-    capability: 'tasks',
     allows: { ...NO_FEATURES, simulation: true },
     notCompared: 'NoTraining',
     sends: ['cells', 'columns'],

@@ -3,7 +3,6 @@ import { findConfigError } from '#collection/collector-config.ts'
 import { toModelFacts } from '#collection/describe-model.ts'
 import { type ModelUse, findMismatch } from '#collection/model-fit.ts'
 import { profileProblem, type Reason } from '#crds/problems/problems.ts'
-import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { CollectionState } from '#federation/wire/generated/tributary.ts'
 import { PROBLEMS } from '#federation/wire/reports/collector-problems.ts'
 import { formatClauses } from '#util/text/shorten.ts'
@@ -72,7 +71,6 @@ function evaluateReports(
   const { hub } = collection
   if (hub?.kind !== 'known') return hubUnreachable(hub?.message ?? '')
   const { state } = hub
-  if (!state) return CAPABILITIES.collectors.hub.condition
   const problem = checkReportedProblems(state)
   if (problem) return problem
   const expected = countExpectedCollectors(nodes, collection)

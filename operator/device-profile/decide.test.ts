@@ -166,10 +166,6 @@ describe('DeviceProfile collectors', () => {
       want: ['Unknown', 'HubUnreachable', 'the hub is unreachable: UNAVAILABLE'],
     },
     {
-      change: { collection: aCollection({}, { hub: { kind: 'known', state: undefined } }) },
-      want: ['Unknown', 'HubOutdated', 'older release'],
-    },
-    {
       change: reports(
         problem('a', 'DiskFull'),
         problem('b', 'SecretNotFound'),

@@ -45,8 +45,8 @@ export interface CollectionView {
   daemonSet: DaemonSet | undefined
   /** Collector pods that are not running. */
   pods: readonly PodView[]
-  /** Collector reports. Absent if the profile has neither collectors nor twins. An older hub returns an undefined state. */
-  hub?: HubResult<CollectionState | undefined> | undefined
+  /** Collector reports. Absent if the profile has neither collectors nor twins. */
+  hub?: HubResult<CollectionState> | undefined
 }
 
 export async function observe(

@@ -1,7 +1,6 @@
 // Computes the ModelsOffered condition: whether the nodes announce their models to microcontrollers and, if not, why.
 import type { DeviceProfileStatus } from '#crds/device-profile/device-profile.ts'
 import { profileProblem } from '#crds/problems/problems.ts'
-import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { CollectionState } from '#federation/wire/generated/tributary.ts'
 import { OFFER_PROBLEMS } from '#federation/wire/reports/collector-problems.ts'
 import { type ConditionState, hubUnreachable } from '../runtime/conditions.ts'
@@ -33,12 +32,7 @@ export function evaluateOffers(
   return evaluateReports(profile, hub.state, countExpectedCollectors(nodes, collection))
 }
 
-function evaluateReports(
-  profile: DeviceProfile,
-  state: CollectionState | undefined,
-  expected: number,
-): ConditionState {
-  if (!state || (state.collectors > 0 && !state.offers)) return CAPABILITIES.offers.hub.condition
+function evaluateReports(profile: DeviceProfile, state: CollectionState, expected: number): ConditionState {
   const { problems = [], complete = 0 } = state.offers ?? {}
   const progress = `${complete} of ${expected} nodes announce all models`
   const [first] = problems

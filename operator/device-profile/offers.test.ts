@@ -63,7 +63,6 @@ it('lists the versions of a canary', () => {
 it.each<[string, string, CollectionView]>([
   ['CollectorsStarting', 'Unknown', reported()],
   ['CollectorsStarting', 'Unknown', reported({ version: 1 }, { version: 0 })],
-  ['HubOutdated', 'Unknown', aCollection()],
   ['ModelNotFound', 'False', aCollection({}, { models: new Map() })],
   ...OFFER_PROBLEMS.map((problemReason): [string, string, CollectionView] => [
     problemReason,

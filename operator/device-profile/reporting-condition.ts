@@ -2,8 +2,8 @@
 import type { DeviceProfileStatus } from '#crds/device-profile/device-profile.ts'
 import { type ReportedDataset, listReports } from '#crds/device-profile/twins.ts'
 import { profileProblem, type Reason } from '#crds/problems/problems.ts'
-import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
-import type { TwinsState } from '#federation/wire/generated/tributary.ts'
+import { RELEASE_TOO_OLD } from '#federation/releases.ts'
+import { TwinsState } from '#federation/wire/generated/tributary.ts'
 import { type ConditionState, hubUnreachable } from '../runtime/conditions.ts'
 import { matchesSelector } from '../runtime/selector.ts'
 import { isReady } from '../runtime/types.ts'
@@ -41,8 +41,11 @@ export function evaluateReporting(
   const failure = checkReports(profile, expected, models) ?? checkPods(nodes, collection)
   if (failure) return failure
   if (hub?.kind !== 'known') return hubUnreachable(hub?.message ?? '')
-  const twins = hub.state?.twins
-  if (!twins) return CAPABILITIES.twins.hub.condition
+  const { twins = TwinsState.create(), problems } = hub.state
+  const tooOld = problems.flatMap(({ node, reason, message }) =>
+    reason === RELEASE_TOO_OLD ? `${node}: ${message}` : [],
+  )
+  if (tooOld.length > 0) return falseVerdict(RELEASE_TOO_OLD, formatList(tooOld, '; '))
   return checkProblems(profile, twins) ?? evaluateTwins(profile, twins, { nodes, expected })
 }
 

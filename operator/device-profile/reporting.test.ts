@@ -59,7 +59,14 @@ it.each<[string, string, CollectionView, Partial<NodeView>?]>([
   ['Unknown CollectorsStarting', 'see DaemonSet gateway-collector', withTwins(silentB)],
   ['True Reporting', '', withTwins(silentB), { taints: [{ key: 'reserved', effect: 'NoSchedule' }] }],
   ['False NoPredictions', 'no device of traffic', withTwins({ unpredicted: ['traffic'] })],
-  ['Unknown HubOutdated', 'keeps no twins', aCollection({}, { models: withModel() })],
+  [
+    'False ReleaseTooOld',
+    'a: too old',
+    aCollection(
+      { problems: [{ node: 'a', source: 'collector', reason: 'ReleaseTooOld', message: 'too old' }] },
+      { models: withModel() },
+    ),
+  ],
 ])('sets Reporting to %s: "%s"', (verdict, text, collection, nodeB = {}) => {
   const { status } = decide({ now: T0, profile, nodes: [aNode('a'), aNode('b', nodeB)], collection })
   const found = status.conditions?.find(({ type }) => type === 'Reporting')

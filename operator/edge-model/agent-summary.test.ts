@@ -12,6 +12,7 @@ import type { AgentPods } from '../runtime/system-pods.ts'
 import type { EdgeModel } from '../runtime/types.ts'
 import { aNode, aPod, SECOND, T0 } from '#operator/testing/builders.ts'
 import { computeKstatus } from '#operator/testing/kstatus.ts'
+import { IMPORTED } from '../testing/imported-source.ts'
 import { decide } from './decide.ts'
 import type { Observation } from './types.ts'
 
@@ -47,7 +48,13 @@ const disconnectedAgent = (node: string, changes: Partial<AgentState> = {}): Age
 
 /** Runs decide ten minutes after T0, with nodes a and b. */
 function summarize(agents: AgentState[], changes: Partial<Observation> = {}) {
-  const state = ModelState.fromPartial({ uid: 'uid-model', phase: Phase.READY, versions: [V2], agents })
+  const state = ModelState.fromPartial({
+    source: IMPORTED,
+    uid: 'uid-model',
+    phase: Phase.READY,
+    versions: [V2],
+    agents,
+  })
   const observed: Observation = {
     now: T0 + 10 * MINUTE,
     model,
@@ -100,12 +107,16 @@ describe('disconnected agent', () => {
     })
     expect(summarize([connectedAgent('a'), connectedAgent('b')])).toMatchObject({ looksAgain: false })
   })
+})
 
-  it('counts as serving if an older hub reports no disconnect time', () => {
-    expect(summarize([connectedAgent('a'), disconnectedAgent('b', { silentSinceUnixMs: 0 })]).row).toBe(
-      'Ready 2/2 True AllAgentsUpdated',
-    )
-  })
+it.each([
+  [V2, 'Ready 2/2 True AllAgentsUpdated'],
+  [{ version: 1, digest: 'sha256:1' }, 'AgentsFailing'],
+])('lists an agent that is too old, whichever version it serves: %j', ({ version, digest }, row) => {
+  const failure = { failureReason: 'ReleaseTooOld', failureMessage: 'too old' }
+  const found = summarize([connectedAgent('a'), { ...connectedAgent('b'), version, digest, ...failure }])
+  expect(found.row).toContain(row)
+  expect(found.agents).toEqual([expect.stringContaining('b ReleaseTooOld: too old')])
 })
 
 it('keeps a model Ready whose selector matches no node, and says that nothing serves it', () => {

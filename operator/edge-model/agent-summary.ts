@@ -12,6 +12,7 @@ import { toStatusCause } from '#crds/problems/nodes/describe.ts'
 import { MAX_LISTED } from '#crds/problems/nodes/groups.ts'
 import type { NodeProblem } from '#crds/problems/nodes/observed.ts'
 import { listNodeReasons } from '#crds/problems/nodes/reasons.ts'
+import { RELEASE_TOO_OLD } from '#federation/releases.ts'
 import { AgentState, type ModelState, type ModelVersion } from '#federation/wire/generated/tributary.ts'
 import { formatTimestamp } from '../runtime/conditions.ts'
 import type { AgentPods } from '../runtime/system-pods.ts'
@@ -114,11 +115,17 @@ function findBlockedPod(
 }
 
 function listBlocked(node: NodeView, agent: AgentState | undefined, context: AgentContext): AgentIssue[] {
+  if (!agent) return []
   const agentPod = findBlockedPod(node, agent, context)
-  if (!agentPod || !agent) return []
-  return [
-    { node: node.name, version: agent.version, ...toStatusCause({ reason: 'AgentUpdateBlocked', agentPod }) },
-  ]
+  const cause = agentPod ? { reason: 'AgentUpdateBlocked', agentPod } : findReleaseProblem(agent)
+  return cause
+    ? [{ node: node.name, version: agent.version, ...toStatusCause(cause), ...markSite(node) }]
+    : []
+}
+
+/** Unlike other failures, it concerns every version. */
+function findReleaseProblem({ failureReason: reason, failureMessage: message }: AgentState) {
+  return reason === RELEASE_TOO_OLD ? { reason, message } : undefined
 }
 
 /** Whether any disconnected agent is still within its grace period. If so, a later reconcile is needed. */
@@ -157,7 +164,8 @@ function diagnoseAgent(input: AgentInput): NodeProblem | undefined {
 function diagnoseReport(input: AgentInput, agent: AgentState, fetcher?: PodView): NodeProblem | undefined {
   const { node, latest, versions, hasHoldLabel, now } = input
   const { version, failureReason: reason, failureMessage: message, heldSinceUnixMs: held = 0 } = agent
-  const failure = reason !== '' && agent.failedVersion === latest.version ? { reason, message } : undefined
+  const failure =
+    reason !== '' && agent.failedVersion === latest.version ? { reason, message } : findReleaseProblem(agent)
   const link = classifyLink(agent, node, now)
   if (link?.reason === 'NotConnected') {
     const since = formatTimestamp(agent.silentSinceUnixMs)
@@ -180,7 +188,6 @@ function hasLoaded(agent: AgentState | undefined, latest: ModelVersion | undefin
   return latest.digest === '' || agent.digest === latest.digest
 }
 
-/** An older hub does not report the disconnect time; silentSinceUnixMs is then 0. */
 function classifyLink({ connected, silentSinceUnixMs }: AgentState, node: NodeView | undefined, now: number) {
   if (connected) return undefined
   const isStarting = hasJustStarted(Date.parse(node?.readySince ?? ''), now)

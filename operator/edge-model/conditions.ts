@@ -1,5 +1,4 @@
 // Computes an EdgeModel's conditions and phase from the hub's state and the state of the agent pods.
-import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import { MAX_LISTED } from '#crds/problems/nodes/groups.ts'
 import { listNodeReasons } from '#crds/problems/nodes/reasons.ts'
 import { ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
@@ -8,23 +7,17 @@ import { findReason, modelProblem } from '#crds/problems/problems.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
 import { hubUnreachable, buildKstatusConditions } from '../runtime/conditions.ts'
 import type { Observation } from './types.ts'
-import { listUnsupportedSettings } from './data-spec.ts'
 import { buildPublishedConditions } from './export.ts'
 import { evaluateRecovery } from './recovery.ts'
 import { type AgentIssue, type AgentSummary, BENIGN_REASONS, listAgentIssues } from './agent-summary.ts'
-import {
-  buildGateConditions,
-  isHubOutdated,
-  evaluateStagedRollout,
-  getStagedRollout,
-} from './staged-rollout.ts'
+import { buildGateConditions, evaluateStagedRollout, getStagedRollout } from './staged-rollout.ts'
 import { evaluateBlockedStep, hasWeightsOnly, needsPredictions } from './weights-only.ts'
 
 const OFFLINE_REASONS = listNodeReasons('Offline')
 
 export function buildConditions(observed: Observation, rollout: AgentSummary | undefined): ConditionInput[] {
   const recovery = evaluateRecovery(observed)
-  const admitted = recovery ?? evaluateHubSupport(observed) ?? evaluateAdmitted(observed)
+  const admitted = recovery ?? evaluateAdmitted(observed)
   const rolledOut = recovery ?? evaluateRolledOut(observed, rollout)
   const ready =
     admitted.status === 'True' ? appendUnlistedCounts(evaluateReady(rolledOut, rollout), rollout) : admitted
@@ -65,13 +58,6 @@ function appendUnlistedCounts(verdict: ConditionState, rollout: AgentSummary | u
   return { ...verdict, message: `${verdict.message}; ${total} not in status.agents: ${reasons}` }
 }
 
-function evaluateHubSupport(observed: Observation): ConditionState | undefined {
-  const fields = listUnsupportedSettings(observed)
-  if (fields.length === 0) return undefined
-  const message = `the hub runs an older release that does not support ${fields.join(', ')}: upgrade it`
-  return { status: 'False', reason: 'HubOutdated', message }
-}
-
 function evaluateAdmitted({ hub }: Observation): ConditionState {
   if (hub.kind === 'unreachable') return hubUnreachable(hub.message)
   const { phase, reason, message } = hub.state
@@ -96,7 +82,6 @@ function evaluateRolledOut(observed: Observation, rollout: AgentSummary | undefi
   if (!model.spec.serving) return { status: 'True', ...modelProblem('NotServed') }
   const staged = getStagedRollout(observed)
   if (staged) return evaluateBlockedStep(observed, staged) ?? evaluateStagedRollout(staged)
-  if (isHubOutdated(observed)) return CAPABILITIES.rollouts.hub.condition
   return evaluateAgents(rollout, rollout.latest.version)
 }
 

@@ -1,10 +1,8 @@
 // Serializes an EdgeModel's inputs and outputs for the hub. The value is immutable once applied, so the same spec must
 // produce the same JSON in every release.
-import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { needsSurvey } from '#crds/edge-model/inputs.ts'
 import type { PlannedData } from '#training/data/data.ts'
-import { listNamedInputSettings, listNewerSettings } from '#training/data/newer-settings.ts'
 import type { PlannedColumn, PlannedInput, PlannedInputs } from '#training/data/planned-inputs.ts'
 import {
   getImputation,
@@ -12,8 +10,6 @@ import {
   type ResolvedInput,
   resolvePadding,
 } from '#crds/edge-model/resolve-padding.ts'
-import { listUnsupportedSourceFields } from './source.ts'
-import type { Observation } from './types.ts'
 import { sortKeys } from '#util/sorted-json.ts'
 
 type Output = NonNullable<EdgeModelSpec['outputs']>[number]
@@ -27,21 +23,6 @@ export function serializeDataSpec({ inputs, outputs }: Pick<EdgeModelSpec, 'inpu
     ...(output && toPlannedOutput(output)),
   }
   return JSON.stringify(data)
-}
-
-/** Lists the fields that the hub would ignore. It admits a model only once, so an upgrade would not apply them either. */
-export function listUnsupportedSettings({ hub, model }: Pick<Observation, 'hub' | 'model'>): string[] {
-  const sourceFields = listUnsupportedSourceFields({ hub, model })
-  if (hub.kind !== 'known') return sourceFields
-  const { labelSettings, namedInputs, outputKinds } = CAPABILITIES
-  if ([labelSettings, namedInputs, outputKinds].every((row) => row.hub.has(hub.state))) return sourceFields
-  const planned = JSON.parse(serializeDataSpec(model.spec) || '{}') as PlannedData
-  return [
-    ...sourceFields,
-    ...(labelSettings.hub.has(hub.state) ? [] : listNewerSettings(planned)),
-    ...(namedInputs.hub.has(hub.state) ? [] : listNamedInputSettings(planned)),
-    ...(outputKinds.hub.has(hub.state) || !planned.holds ? [] : ['spec.outputs[0].holds']),
-  ]
 }
 
 function toPlannedOutput({ classes, steps = 1, scale, ignore, reconstruct, holds }: Output): PlannedData {

@@ -9,6 +9,7 @@ import {
 } from '#federation/wire/generated/tributary.ts'
 import type { EdgeModel } from '../runtime/types.ts'
 import { aNode, SECOND, T0 } from '#operator/testing/builders.ts'
+import { IMPORTED } from '../testing/imported-source.ts'
 import { decide } from './decide.ts'
 import type { Observation } from './types.ts'
 import { deriveEvents } from './status.ts'
@@ -61,7 +62,7 @@ function anObservation(
     hub:
       state === 'silent'
         ? { kind: 'unreachable', message: 'refused' }
-        : { kind: 'known', state: ModelState.fromPartial({ uid: 'uid-model', ...state }) },
+        : { kind: 'known', state: ModelState.fromPartial({ source: IMPORTED, uid: 'uid-model', ...state }) },
     ...changes,
   }
 }
@@ -247,38 +248,6 @@ describe('EdgeModel events', () => {
     expect(deriveEvents(undefined, refused)).toEqual([
       { type: 'Warning', reason: 'ModelRefused', note: 'OperatorUnsupported: TopK' },
     ])
-  })
-})
-
-describe('settings that an older hub would ignore', () => {
-  const source = { storageUri: 'configmap://digits/model.onnx' }
-  const model = aModel({ spec: EdgeModelSpec.parse({ source, outputs: [{ reconstruct: true }] }) })
-
-  it('are not sent to such a hub, and the status names them', () => {
-    const { actions, status, requeueAfterMs } = decide(anObservation({ phase: Phase.UNKNOWN }, { model }))
-    expect(actions).toEqual([])
-    expect(requeueAfterMs).toBeDefined()
-    expect(status?.conditions?.find(({ type }) => type === 'Ready')).toMatchObject({
-      status: 'False',
-      reason: 'HubOutdated',
-      message: 'the hub runs an older release that does not support spec.outputs[0].reconstruct: upgrade it',
-    })
-  })
-
-  it('include an image input', () => {
-    const images = { ...model, spec: { source: model.spec.source, inputs: [{ image: {} }] } }
-    const { actions, status } = decide(anObservation({ phase: Phase.UNKNOWN }, { model: images }))
-    expect(actions).toEqual([])
-    expect(status?.conditions?.find(({ type }) => type === 'Ready')?.message).toContain(
-      'spec.inputs[0].image',
-    )
-  })
-
-  it('are sent once the hub is upgraded', () => {
-    const { actions } = decide(
-      anObservation({ phase: Phase.UNKNOWN, supportsLabelSettings: true }, { model }),
-    )
-    expect(actions).toMatchObject([{ kind: 'applyModel', plan: { data: '{"reconstruct":true}' } }])
   })
 })
 

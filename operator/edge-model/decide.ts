@@ -5,7 +5,8 @@ import type { ModelPlan } from '#federation/wire/generated/tributary.ts'
 import { needsFinalizer } from '../runtime/needs-finalizer.ts'
 import { selectNodes } from '../runtime/nodes.ts'
 import type { EdgeModel, NodeView } from '../runtime/types.ts'
-import { listUnsupportedSettings, serializeDataSpec } from './data-spec.ts'
+import { NEW_FIELDS, planNeed } from '../runtime/new-fields.ts'
+import { serializeDataSpec } from './data-spec.ts'
 import type { Decision, Observation } from './types.ts'
 import { buildDriftPlan } from './drift.ts'
 import { isExportUnacknowledged, buildExportPlan } from './export.ts'
@@ -42,8 +43,7 @@ export function decide(observed: Observation): Decision {
   return {
     actions: [
       ...(needsFinalizer(model) ? [{ kind: 'addFinalizer' as const }] : []),
-      // Skip the plan if the hub is unreachable, or would admit the model without some of its settings.
-      ...(observed.hub.kind === 'known' && listUnsupportedSettings(observed).length === 0
+      ...(observed.hub.kind === 'known'
         ? [{ kind: 'applyModel' as const, plan: buildModelPlan(model, serving, status) }]
         : []),
       ...(retraining?.actions ?? []),
@@ -94,5 +94,6 @@ function buildModelPlan(model: EdgeModel, serving: readonly NodeView[], status: 
     ...buildDriftPlan(model.spec),
     ...(revisionHistoryLimit !== undefined && { revisionHistoryLimit }),
     ...(quantization && { quantization }),
+    ...planNeed(NEW_FIELDS.serving, model.spec),
   }
 }

@@ -1,6 +1,5 @@
 // Computes the Drifted condition from the hub's count of drifted nodes and spec.retraining.drift.nodesPercent.
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
-import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import { modelProblem } from '#crds/problems/problems.ts'
 import type { DriftState, ModelPlan } from '#federation/wire/generated/tributary.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
@@ -32,9 +31,6 @@ export function evaluateDrift({ model, hub }: Observation, servingCount: number)
   if (hasWeightsOnly({ model, hub }))
     return toDrift(needsPredictions('Unknown', 'drift is never detected: remove spec.retraining.drift'))
   if (hub.kind === 'unreachable') return toDrift(hubUnreachable(hub.message))
-  const { hub: support } = CAPABILITIES.driftSettings
-  if ((driftSpec.periodSeconds ?? driftSpec.limit) && !support.has(hub.state))
-    return toDrift(support.condition)
   const { drift } = hub.state
   if (!drift || drift.judged === 0)
     return toDrift({ status: 'Unknown', ...modelProblem('NotEnoughData') }, drift?.drifted)

@@ -110,11 +110,11 @@ describe('spec.publishTo', () => {
     expect(status?.phase).toBe('Ready')
   })
 
-  it('reports HubOutdated if the hub ignores the export plan', () => {
+  it('looks again until the hub has the export plan', () => {
     const before = decide(anObservation(aModel([REGISTRY]), []))
     expect(before.requeueAfterMs).toBeGreaterThan(0)
     const { status } = decide(anObservation(aModel([REGISTRY], before.status), []))
-    expect(findPublished(status)).toMatchObject({ status: 'Unknown', reason: 'HubOutdated' })
+    expect(findPublished(status)).toMatchObject({ status: 'False', reason: 'Publishing' })
   })
 
   it('emits an event when an export fails and when it succeeds', () => {

@@ -1,7 +1,6 @@
 // Handles spec.publishTo: builds the hub's export plan and the Published condition. Pure.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import { modelProblem } from '#crds/problems/problems.ts'
-import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { PlaceState, PublishingPlan } from '#federation/wire/generated/tributary.ts'
 import {
   type ConditionInput,
@@ -24,7 +23,7 @@ export function buildExportPlan(
   return { storageUris: spec.publishTo.map(({ storageUri }) => storageUri), rolledOut }
 }
 
-/** Whether the hub's state lacks a destination. Either the plan has not arrived, or the hub is too old. */
+/** Whether the hub's state lacks a destination, because the plan has not arrived. */
 export function isExportUnacknowledged({ model, hub }: Observation): boolean {
   const places = hub.kind === 'known' ? hub.state.places : []
   return model.spec.publishTo?.some(({ storageUri }) => !hasDestination(places, storageUri)) ?? false
@@ -38,14 +37,9 @@ export function buildPublishedConditions(observed: Observation): ConditionInput[
 }
 
 function evaluatePublished(observed: Observation): ConditionState {
-  const { hub, model } = observed
+  const { hub } = observed
   if (hub.kind === 'unreachable') return hubUnreachable(hub.message)
-  if (isExportUnacknowledged(observed)) {
-    const wasPlanSent = model.status?.observedGeneration === model.generation
-    return wasPlanSent
-      ? CAPABILITIES.exports.hub.condition
-      : { status: 'False', ...modelProblem('Publishing') }
-  }
+  if (isExportUnacknowledged(observed)) return { status: 'False', ...modelProblem('Publishing') }
   const { places } = hub.state
   const failed = places.find(({ reason }) => reason !== '')
   if (failed) {
@@ -61,5 +55,4 @@ function evaluatePublished(observed: Observation): ConditionState {
   return { status: 'True', ...modelProblem('Published', addresses) }
 }
 
-/** A newer hub may send other reasons. */
 const KNOWN_FAILURES = ['CredentialsMissing', 'PublishDenied', 'VersionTaken'] as const

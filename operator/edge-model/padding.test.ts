@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { minimalModel } from '#crds/testing/manifests.ts'
-import { listNamedInputSettings } from '#training/data/newer-settings.ts'
 import type { PlannedInputs } from '#training/data/planned-inputs.ts'
 import { getModelDataConfig } from '../federated-round/training-pod/dataset-config.ts'
 import { serializeDataSpec } from './data-spec.ts'
@@ -21,10 +20,9 @@ describe('padding', () => {
       { padding: {}, optional: true, substitute: 0, learnt: { scale: true, substitute: true } },
     ],
     [{ missing: { type: 'Fixed', fixed: { value: 7 } } }, { padding: {}, optional: true, substitute: 7 }],
-  ])('of a column with %j needs a hub that knows it', (column, expected) => {
+  ])('of a column with %j is sent to the hub', (column, expected) => {
     const spec = parse({ inputs: [{ columns: [{ name: 'a', padding: { size: 3 }, ...column }] }] })
     expect(plan(spec).columns).toEqual([{ name: 'a', size: 3, ...expected }])
-    expect(listNamedInputSettings(plan(spec))).toEqual(['spec.inputs[].columns[].padding'])
     expect(getModelDataConfig(spec).optionalColumns).toEqual('missing' in column ? ['a'] : undefined)
   })
 

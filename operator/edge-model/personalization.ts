@@ -8,7 +8,6 @@ import type { Observation } from './types.ts'
 
 const MAX_REJECTIONS = 10
 
-/** An older agent reports nothing personal, and counts as global. */
 export function buildPersonalizationStatus(
   { personalizedCampaigns = [] }: Pick<Observation, 'personalizedCampaigns'>,
   { agents, versions }: Pick<ModelState, 'agents' | 'versions'>,

@@ -10,7 +10,6 @@ describe('buildRetentionConditions', () => {
     [undefined, undefined, []],
     [2, stored, ['HistoryLimited True HistoryLimited: versions: 3 stored, 4 pruned']],
     [0, stored, [expect.stringContaining('4 pruned; 2 beyond the limit')]],
-    [2, undefined, [expect.stringMatching(/^HistoryLimited False HubOutdated/)]],
     [undefined, { ...stored, volumeWarning: 'low' }, ['StorageAvailable False VolumeAlmostFull: low']],
   ])('reports the limit %s with the state %j', (revisionHistoryLimit, retention, expected) => {
     const observed = {

@@ -1,6 +1,5 @@
 // Reports the effect of spec.revisionHistoryLimit, and warns before the hub's volume is full. Pure.
 import { modelProblem } from '#crds/problems/problems.ts'
-import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { RetentionState } from '#federation/wire/generated/tributary.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
 import type { Observation } from './types.ts'
@@ -14,7 +13,8 @@ export function buildRetentionConditions({
   const { retention } = hub.state
   const limit = model.spec.revisionHistoryLimit
   const conditions: ConditionInput[] = []
-  if (limit !== undefined) conditions.push({ type: 'HistoryLimited', ...evaluateLimit(limit, retention) })
+  if (limit !== undefined && retention)
+    conditions.push({ type: 'HistoryLimited', ...evaluateLimit(limit, retention) })
   if (retention?.volumeWarning) {
     const message = retention.volumeWarning
     conditions.push({ type: 'StorageAvailable', status: 'False', reason: 'VolumeAlmostFull', message })
@@ -22,8 +22,6 @@ export function buildRetentionConditions({
   return conditions
 }
 
-function evaluateLimit(limit: number, retention: RetentionState | undefined): ConditionState {
-  if (!retention) return CAPABILITIES.retention.hub.condition
-  const { stored, pruned } = retention
+function evaluateLimit(limit: number, { stored, pruned }: RetentionState): ConditionState {
   return { status: 'True', ...modelProblem('HistoryLimited', stored, pruned, stored - limit - 1) }
 }

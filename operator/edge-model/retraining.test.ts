@@ -7,6 +7,7 @@ import { ModelState, ModelState_Phase as Phase } from '#federation/wire/generate
 import type { DriftState } from '#federation/wire/generated/tributary.ts'
 import { aCampaign, aNode, T0 } from '#operator/testing/builders.ts'
 import { getCopyName } from './campaign-copy.ts'
+import { IMPORTED } from '../testing/imported-source.ts'
 import { decide } from './decide.ts'
 import type { Action, CampaignView, Observation } from './types.ts'
 import { deriveEvents } from './status.ts'
@@ -39,7 +40,9 @@ function anObservation(
     model: {
       ...aCampaign(),
       uid: 'uid-model',
-      spec: EdgeModelSpec.parse(minimalModel({ retraining: spec }).spec),
+      spec: EdgeModelSpec.parse(
+        minimalModel({ source: { storageUri: 'configmap://digits/model.onnx' }, retraining: spec }).spec,
+      ),
       status: { retraining: status },
     },
     nodes: [],
@@ -47,7 +50,7 @@ function anObservation(
     agentPods: { serving: new Map(), fetching: new Map() },
     hub: {
       kind: 'known',
-      state: ModelState.fromPartial({ phase: Phase.READY, versions: [{ version: 1 }] }),
+      state: ModelState.fromPartial({ source: IMPORTED, phase: Phase.READY, versions: [{ version: 1 }] }),
     },
   }
   return observed
@@ -292,25 +295,22 @@ describe('drift-triggered retraining', () => {
     expect(createdCampaigns(actions)).toHaveLength(copies)
   })
 
-  it('passes the settings to a hub that has them, starts one copy per period, and looks again within a minute', () => {
-    const decideWith = (supportsDriftSettings: boolean, other = 'digits-20260110-1150') => {
+  it('passes the settings to the hub, starts one copy per period, and looks again within a minute', () => {
+    const decideWith = (other = 'digits-20260110-1150') => {
       const observed = drifting(enough, [campaign('digits'), campaign(other, { copiedFor: DRIFT_MESSAGE })])
       Object.assign(observed.model.spec.retraining!, {
         drift: { nodesPercent: 20, periodSeconds: 600, limit: 0.5 },
       })
-      const state = ModelState.fromPartial({ phase: Phase.READY, drift: enough, supportsDriftSettings })
+      const state = ModelState.fromPartial({ phase: Phase.READY, drift: enough })
       return decide({ ...observed, hub: { kind: 'known', state } })
     }
-    const { actions, requeueAfterMs } = decideWith(true)
+    const { actions, requeueAfterMs } = decideWith()
     expect(actions.find(({ kind }) => kind === 'applyModel')).toMatchObject({
       plan: { driftPeriodSeconds: 600, driftLimit: 0.5 },
     })
     expect(createdCampaigns(actions).map(({ metadata }) => metadata.name)).toEqual(['digits-20260110-1200'])
     expect(requeueAfterMs).toBeLessThan(60_000)
-    expect(createdCampaigns(decideWith(true, 'digits-20260110-1200').actions)).toEqual([])
-    expect(decideWith(false).status?.conditions).toContainEqual(
-      expect.objectContaining({ type: 'Drifted', reason: 'HubOutdated' }),
-    )
+    expect(createdCampaigns(decideWith('digits-20260110-1200').actions)).toEqual([])
   })
 
   it('records the number of drifted nodes in the copy, an event and the status', () => {

@@ -20,15 +20,8 @@ it.each([
     agents: [A, { node: 'b', version: 1 }],
     want: { status: 'False', reason: 'ThreadsDiffer', message: expect.stringContaining('b has 1') as string },
   },
-  {
-    name: 'names an older hub',
-    threads: 2,
-    supportsThreads: false,
-    want: { status: 'False', reason: 'HubOutdated' },
-  },
-  { name: 'needs no newer hub for one thread', threads: 1, supportsThreads: false, want: { status: 'True' } },
-])('ThreadsApplied $name', ({ threads, agents = [], supportsThreads = true, want }) => {
+])('ThreadsApplied $name', ({ threads, agents = [], want }) => {
   const model = { spec: { serving: { nodeSelector: {}, threads } } } as Observation['model']
-  const hub = { kind: 'known', state: ModelState.fromPartial({ agents, supportsThreads }) } as const
+  const hub = { kind: 'known', state: ModelState.fromPartial({ agents }) } as const
   expect(buildThreadsConditions({ model, hub }, [aNode('a'), aNode('b')])).toMatchObject(want ? [want] : [])
 })

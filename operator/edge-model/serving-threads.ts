@@ -2,7 +2,6 @@
 import { formatList } from '#util/text/shorten.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
 import type { NodeView } from '../runtime/types.ts'
-import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { ModelState } from '#federation/wire/generated/tributary.ts'
 import type { Observation } from './types.ts'
 import { hasWeightsOnly, needsPredictions } from './weights-only.ts'
@@ -23,17 +22,14 @@ export function buildThreadsConditions(
 }
 
 function evaluateThreads(wanted: number, state: ModelState, serving: readonly NodeView[]): ConditionState {
-  if (wanted > 1 && !CAPABILITIES.threads.hub.has(state)) return CAPABILITIES.threads.hub.condition
   const names = new Set(serving.map(({ name }) => name))
   const loaded = state.agents.filter(({ node, version }) => version > 0 && names.has(node))
-  // An older agent reports no threads, and has one.
   const others = loaded
     .flatMap(({ node, threads = 1 }) => (threads === wanted ? [] : `${node} has ${threads}`))
     .sort()
   const counts = `${loaded.length - others.length} of ${loaded.length} agents with a loaded version have threads: ${wanted}`
   if (others.length === 0) return { status: 'True', reason: 'ThreadsApplied', message: counts }
   const listed = formatList(others, MAX_LISTED, '…')
-  const causes =
-    'such an agent is still reloading, has fewer CPUs, or runs an older release (as may its fetcher)'
+  const causes = 'such an agent is still reloading, or has fewer CPUs'
   return { status: 'False', reason: 'ThreadsDiffer', message: `${counts}; ${listed}; ${causes}` }
 }

@@ -11,7 +11,7 @@ const FIRST = { storageUri: 'configmap://digits/model.onnx' }
 const NEXT = { storageUri: 'configmap://digits/next.onnx' }
 const DIGEST = `sha256:${'a'.repeat(64)}`
 const V1 = ModelVersion.fromPartial({ version: 1, digest: DIGEST, createdUnixMs: T0 })
-const READY = { phase: Phase.READY, versions: [V1], supportsImports: true, supportsLabelSettings: true }
+const READY = { phase: Phase.READY, versions: [V1] }
 
 function run(spec: object, state: Partial<ModelState> | undefined, before?: EdgeModelStatus) {
   const identity = { namespace: 'city', name: 'digits', uid: 'uid', resourceVersion: '1', generation: 1 }
@@ -94,25 +94,6 @@ it('shows the origin, parent and metrics of a promoted version, and warns of wha
   expect(status.versions?.[0]).toMatchObject(details)
   expect(status.versions?.[1]).not.toHaveProperty('origin')
   expect([status.metric, events]).toEqual(['0.900', ['Normal VersionPublished', 'Warning VersionUntrained']])
-})
-
-describe('a hub that takes only one source', () => {
-  const OLD = { phase: Phase.READY, versions: [V1] }
-  const before = run({ source: FIRST }, OLD).status
-
-  it.each([
-    [{}, 'a model without spec.source'],
-    [{ source: NEXT }, 'a change of spec.source'],
-    [{ source: { storageUri: 'edgemodel://other:2' } }, 'spec.source.storageUri edgemodel://'],
-    [{ source: { ...FIRST, revision: 1 } }, 'spec.source.revision'],
-    [{ source: FIRST, promotion: { allowedNamespaces: ['a'] } }, 'spec.promotion'],
-  ])('gets no plan for %j, and the status says why', (spec, field) => {
-    const { plan, condition, status } = run(spec, OLD, run(spec, OLD, before).status)
-    expect([plan, condition('Ready')?.reason]).toEqual([undefined, 'HubOutdated'])
-    expect(condition('Ready')?.message).toContain(field)
-    expect(run({ source: FIRST }, OLD, status).status.phase).toBe('Ready')
-    expect(run(spec, READY, status).plan).toBeDefined()
-  })
 })
 
 describe('the condition SourceCurrent', () => {

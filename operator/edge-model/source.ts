@@ -1,7 +1,6 @@
 // Reports what became of spec.source once the model has versions. None of this affects Ready. Pure.
 import { type EdgeModelStatus, parseConfigMapUri } from '#crds/edge-model/edge-model.ts'
 import { modelProblem } from '#crds/problems/problems.ts'
-import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import { getSourceId } from '#federation/artifact/origin.ts'
 import { ModelState_Phase as Phase, type SourceState } from '#federation/wire/generated/tributary.ts'
 import type { ModelHistory } from '#federation/wire/reports/model-history.ts'
@@ -26,31 +25,9 @@ const IMPORTING: ConditionState = {
   message: 'the hub is reading the file',
 }
 
-/** Lists what a hub of 0.2.0 or older would ignore, or reject for good. */
-export function listUnsupportedSourceFields({ hub, model }: ModelView): string[] {
-  if (hub.kind !== 'known' || CAPABILITIES.imports.hub.has(hub.state)) return []
-  const { source, promotion } = model.spec
-  if (!source) return ['a model without spec.source']
-  const { storageUri, digest } = source
-  const applied = hub.state.phase === Phase.UNKNOWN ? undefined : model.status?.source
-  const { id = getSourceId(source) } = applied ?? {}
-  const isUsed = {
-    [`spec.source.storageUri ${storageUri.split(':')[0]}://`]: !/^(configmap|https):/.test(storageUri),
-    'spec.source.revision and force': getSourceId(source) !== getSourceId({ storageUri, digest }),
-    'a change of spec.source': id !== getSourceId(source),
-    'spec.promotion': promotion !== undefined,
-  }
-  return Object.entries(isUsed).flatMap(([field, used]) => (used ? field : []))
-}
-
 export function buildSourceStatus({ hub, model }: ModelView): Pick<EdgeModelStatus, 'source'> {
   if (hub.kind !== 'known' || hub.state.phase === Phase.UNKNOWN) return {}
   const { source } = model.spec
-  // An older hub does not say which source it has, so the status remembers it.
-  if (!CAPABILITIES.imports.hub.has(hub.state)) {
-    const kept = model.status?.source ?? (source && { id: getSourceId(source) })
-    return kept ? { source: kept } : {}
-  }
   if (!source) return {}
   const { digest = '', version = 0 } = findSourceState({ hub, model }) ?? {}
   return {
@@ -66,7 +43,7 @@ export function buildSourceConditions(observed: ModelView, hasState: boolean): C
     const last = model.status?.conditions?.find(({ type }) => type === TYPE)
     return last ? [{ ...toCondition(last), type: TYPE }] : []
   }
-  if (!CAPABILITIES.imports.hub.has(hub.state) || hub.state.versions.length === 0) return []
+  if (hub.state.versions.length === 0) return []
   const state = findSourceState(observed)
   return [{ ...(state ? toCondition(state) : IMPORTING), type: TYPE }]
 }

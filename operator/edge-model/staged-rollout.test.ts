@@ -12,6 +12,7 @@ import { hashRollout } from '#federation/rollout-digest.ts'
 import type { EdgeModel } from '../runtime/types.ts'
 import { aNode, SECOND, T0 } from '#operator/testing/builders.ts'
 import { computeKstatus } from '#operator/testing/kstatus.ts'
+import { IMPORTED } from '../testing/imported-source.ts'
 import { decide } from './decide.ts'
 import type { Observation } from './types.ts'
 import { deriveEvents } from './status.ts'
@@ -76,6 +77,7 @@ function anObservation(
 ): Observation {
   const agents = [agent('a', V5), agent('b', V5), agent('c', V4), agent('d', V4)]
   const state = ModelState.fromPartial({
+    source: IMPORTED,
     uid: 'uid-model',
     phase: Phase.READY,
     versions: [V5, V4],
@@ -287,15 +289,10 @@ describe('rollout gates', () => {
 })
 
 describe('hub that reports no rollout state', () => {
-  it('is reported as HubOutdated only after the plan was sent', () => {
+  it('is asked again until it has the plan', () => {
     const fresh = modelWith({ steps: STEPS }, { generation: 2 })
     expect(summarize(anObservation(undefined, { model: fresh }))).toMatchObject({
       row: 'v5 RollingOut 2/4 0.500  RollingOut',
-      looksAgain: true,
-    })
-    expect(summarize(anObservation(undefined))).toMatchObject({
-      row: 'v5 Waiting 2/4 0.500  HubOutdated',
-      ready: 'Unknown',
       looksAgain: true,
     })
   })
@@ -334,12 +331,6 @@ it.each([
 describe('spec.rollout requests', () => {
   const model = modelWith({ steps: STEPS, abort: { version: 5 } })
   const specDigest = hashRollout(JSON.stringify(model.spec.rollout))
-
-  it('reports HubOutdated if the hub is too old to support the request', () => {
-    expect(summarize(anObservation(MEASURING, { model })).rolledOut).toMatch(
-      /^False HubOutdated: .* ignores spec.rollout.abort/,
-    )
-  })
 
   it('sets specPending until the hub has evaluated the request', () => {
     const isPending = (digest: string) =>

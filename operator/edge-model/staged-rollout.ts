@@ -15,11 +15,8 @@ const PENDING_REASONS: readonly Reason[] = [
   ...(['RollingOut', 'Soaking', 'Measuring', 'WaitingForWindow', 'AwaitingConfirmation'] as const),
   ...(['AwaitingPin', 'Paused', 'ProgressDeadlineExceeded', 'RollingBack', 'RolledBack'] as const),
   ...(['VersionNotFound', 'Admitting', 'NodesNotReady', 'AgentsNotConnected', 'AgentsFailing'] as const),
-  ...(['DiskFull', 'InternalError', 'NoMatchingNodes', 'CanariesLost', 'HubOutdated'] as const),
+  ...(['DiskFull', 'InternalError', 'NoMatchingNodes', 'CanariesLost'] as const),
 ]
-
-/** Fields that a hub of release 0.2.0 ignores. */
-const REQUEST_FIELDS = ['abort', 'reject', 'retry', 'promote'] as const
 
 interface StagedRollout extends RolloutState {
   /** True if the hub has not evaluated the current spec.rollout yet. */
@@ -31,12 +28,7 @@ export function getStagedRollout(observed: Observation): StagedRollout | undefin
   const state = getHubRollout(observed)
   const { rollout } = observed.model.spec
   if (!state || !rollout || isRolloutStarting(observed)) return undefined
-  if (state.specDigest !== undefined)
-    return { ...state, isSpecPending: state.specDigest !== hashRollout(JSON.stringify(rollout)) }
-  const ignored = REQUEST_FIELDS.filter((field) => rollout[field]).map((field) => `spec.rollout.${field}`)
-  if (ignored.length === 0) return state
-  const message = `the hub runs an older release and ignores ${ignored.join(', ')}: upgrade it, or pin a version; ${state.message}`
-  return { ...state, reason: 'HubOutdated', message }
+  return { ...state, isSpecPending: state.specDigest !== hashRollout(JSON.stringify(rollout)) }
 }
 
 function getHubRollout({ model, hub }: Observation): RolloutState | undefined {
@@ -51,14 +43,6 @@ export function isRolloutStarting(observed: Observation): boolean {
 /** Whether spec.rollout is set but the hub has reported no progress for it. */
 export function isRolloutUnreported(observed: Observation): boolean {
   return observed.model.spec.rollout !== undefined && getStagedRollout(observed) === undefined
-}
-
-/** If an earlier reconcile sent the plan and the hub still reports no rollout, the hub is an older release. */
-export function isHubOutdated(observed: Observation): boolean {
-  const { status, generation } = observed.model
-  return (
-    isRolloutUnreported(observed) && !isRolloutStarting(observed) && status?.observedGeneration === generation
-  )
 }
 
 /** The versions that agents may serve: the candidate, the stable version, then any newer versions on nodes. */
@@ -79,7 +63,6 @@ export function evaluateStagedRollout({ reason, message: summary, warnings }: Ro
   const message = [summary, ...warnings.filter((warning) => !summary.includes(warning))].join('; ')
   const findIn = (reasons: readonly Reason[]) => reasons.find((each) => each === reason)
   const doneReason = findIn(DONE_REASONS)
-  // A newer hub may send unknown reasons; report those as RollingOut.
   return doneReason
     ? { status: 'True', reason: doneReason, message }
     : { status: 'False', reason: findIn(PENDING_REASONS) ?? 'RollingOut', message }

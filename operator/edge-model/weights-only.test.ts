@@ -18,7 +18,6 @@ function observe(
     uid: 'uid',
     phase: ModelState_Phase.READY,
     format: 'safetensors',
-    supportsThreads: true,
     versions: [VERSION],
     agents: [{ node: 'a', version: 2, digest: VERSION.digest, connected: true }],
     ...hub,

@@ -22,7 +22,7 @@ const aDoneRound = (round: number, metrics: Record<string, number> = { loss: 0.5
   })
 
 function decideAfter(round: number, spec: object, state: Partial<CampaignState> = {}): Decision {
-  const hub = aHubState({ supportsTasks: true, current: aDoneRound(round), best, ...state })
+  const hub = aHubState({ current: aDoneRound(round), best, ...state })
   const recorded = { text: '', record: undefined }
   return decide(anObservation({ campaign: aCampaign({ rounds: 9, ...spec }), hub, recorded }))
 }

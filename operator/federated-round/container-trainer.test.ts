@@ -49,8 +49,6 @@ function profileWith(changes: Partial<FileDataset> = {}, name = 'gateway', site 
 
 const hubWith = (state: Partial<CampaignState> = {}) =>
   aHubState({
-    supportsTasks: true,
-    supportsTrainers: true,
     participants: NODES.map((node) => aParticipant(node)),
     ...state,
   })
@@ -220,25 +218,6 @@ describe('permission', () => {
     const profiles = [profileWith({ hostPath: '/srv/frames', files: '**/*', labels: { type: 'Folder' } })]
     expect(kinds(observe({ profiles, campaign: aCampaign() }))).toEqual([])
     expect(kinds(observe({ profiles }))).toEqual(['createPod', 'createPod', 'createPod', 'applyCampaign'])
-  })
-})
-
-describe('an older hub', () => {
-  it.each([
-    { name: 'a new campaign', state: { known: false }, spec: {}, reason: 'HubOutdated' },
-    { name: 'an open round', state: { current: aRoundState() }, spec: {}, reason: 'HubOutdated' },
-    { name: 'a suspended campaign', state: {}, spec: { suspend: true }, reason: 'Suspended' },
-    {
-      name: 'a campaign that ends',
-      state: {},
-      spec: { activeDeadlineSeconds: 1 },
-      reason: 'DeadlineExceeded',
-    },
-  ])('gets no plan for $name', ({ state, spec, reason }) => {
-    const hub = hubWith({ ...state, supportsTrainers: undefined })
-    const observed = observe({ hub, campaign: campaignWith({}, spec), pods: [aPod('a')] })
-    expect(kinds(observed).filter((kind) => kind !== 'deletePod')).toEqual([])
-    expect(condition(observed, 'Ready')?.reason).toBe(reason)
   })
 })
 

@@ -203,13 +203,13 @@ const ROWS: Row[] = [
     wantActions: ['publishVersion'],
   },
   {
-    name: 'does not publish through an older hub that would ignore spec.rollout',
+    name: 'does not publish before the hub has received spec.rollout',
     given: {
       hub: aHubState({ current: done(3) }),
-      model: { uid: 'uid-model', admitted: 'Yes', message: '', agents: [], ignoresRollout: true },
+      model: { uid: 'uid-model', admitted: 'Yes', message: '', agents: [], awaitsRollout: true },
     },
     wantPhase: 'Waiting',
-    wantReason: 'HubOutdated',
+    wantReason: 'WaitingForModel',
     wantActions: [],
   },
   {

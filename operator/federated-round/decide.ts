@@ -11,7 +11,6 @@ import { getPodName } from './participants/participants.ts'
 import { findIdlePods } from './training-pod/idle-pods.ts'
 import { findRetainedPods } from './training-pod/retained-logs.ts'
 import { findHungPods, findTrainersToStop, getHungAttempt } from './training-pod/stopped-trainers.ts'
-import { isHubTooOld } from './hub-support.ts'
 import { findSettingsConflict } from './privacy-conflicts.ts'
 import { buildCampaignPlan, rebuildRoundPlan, hasRequiredModel } from './plan.ts'
 import { listStillTraining } from './next-round.ts'
@@ -57,9 +56,7 @@ export function decide(rawObservation: Observation): Decision {
   const retainUntil = getRetentionDeadline(observation, situation, placed)
   const zoneState = { placed, controllersStay: retainUntil !== undefined }
   const planned = planActions(observation, situation, zoneState)
-  // Even a suspended or ended campaign sends plans, for example to a hub that was downgraded.
-  const supported = planned.filter(({ kind }) => kind !== 'applyCampaign' || !isHubTooOld(observation))
-  const actions = [...finalizer, ...supported]
+  const actions = [...finalizer, ...planned]
   // No pods are created between attempts or rounds, so keep any PodsRejected message from the status.
   const isBetweenRounds = situation.kind === 'backingOff' || situation.kind === 'publishing'
   const rejection = isBetweenRounds
@@ -115,7 +112,6 @@ function planActions(observation: Observation, situation: Situation, zoneState: 
     case 'waiting':
       return planWaiting(observation, placed, situation)
     case 'hubUnreachable':
-    case 'hubOutdated':
       return deletePods(findTrainersToStop(observation))
   }
 }

@@ -21,7 +21,7 @@ import { desiredConfigKey } from './training-pod/profile-config.ts'
 import { buildTrainingPod } from './training-pod/training-pod.ts'
 import type { Decision, Observation } from './types.ts'
 
-const SUPPORTS = { supportsTasks: true, supportsEvaluators: true, baseVersion: 4 }
+const SUPPORTS = { baseVersion: 4 }
 const { spec: ofGateway } = aProfile()
 const RIG = aProfile({
   name: 'rig',
@@ -106,7 +106,6 @@ describe('planning', () => {
       { budgets: { items: [], onEvaluators: { name: 'b', dataset: 'test' } } },
       'GuaranteeMissing',
     ],
-    ['the hub would ignore them', { hub: aHubState({ known: false, supportsTasks: true }) }, 'HubOutdated'],
   ])('starts nothing if %s', (_, changes, reason) => {
     const decision = decide(observe({}, {}, changes))
     expect([findCondition(decision, 'Ready')?.reason, listCreated(decision)]).toEqual([reason, []])

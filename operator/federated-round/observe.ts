@@ -26,7 +26,7 @@ import type { FederatedRound } from '../runtime/types.ts'
 import type { AllowedTrainers } from './allowed-trainers.ts'
 import { observeBudgets, type BudgetSources } from './budget/observe.ts'
 import type { Certifier } from './certificates/certifier.ts'
-import { listPlannedFields } from './planner/facts.ts'
+import { needsFacts } from './planner/facts.ts'
 import type { ModelView, Observation } from './types.ts'
 import { countColumns, getModelDataConfig, getSurveyShape } from './training-pod/dataset-config.ts'
 import { identifyCampaign, parseRecord } from './restore/record.ts'
@@ -116,7 +116,7 @@ function getPodViewer({ certifier }: Sources, { spec }: FederatedRound): typeof 
 async function fetchPlanning({ hub }: Sources, observed: Observation): Promise<Partial<Observation>> {
   const { deleting, status } = observed.campaign
   const isOver = deleting || ['Complete', 'Failed'].some((type) => isConditionTrue(status?.conditions, type))
-  if (isOver || observed.hub.kind !== 'known' || listPlannedFields(observed).length === 0) return {}
+  if (isOver || observed.hub.kind !== 'known' || !needsFacts(observed)) return {}
   const response = await tryHubCall(() => hub.getPlanning(observed.campaign.uid))
   return response.kind === 'unreachable' ? { hub: response } : { planning: response.state }
 }
@@ -153,7 +153,7 @@ async function fetchUncachedControllers(
 
 async function fetchModelView(hub: HubClient, model: EdgeModelResource): Promise<ModelView> {
   const uid = model.metadata.uid ?? ''
-  const shared = { uid, ...describeModel(model) }
+  const shared = { uid, spec: model.spec, ...describeModel(model) }
   const response = await tryHubCall(() => hub.getModel(uid))
   if (response.kind === 'unreachable')
     return { ...shared, admitted: 'NotYet', message: response.message, agents: undefined }
@@ -170,13 +170,13 @@ async function fetchModelView(hub: HubClient, model: EdgeModelResource): Promise
   return {
     ...shared,
     admitted: toAdmission(state),
-    message: describeAdmission(model, state),
+    message: describeAdmission(state),
     blocker: findBlocker(state),
     agents: state.agents,
     parameterCount: state.parameterCount,
     // Agents store safetensors versions without loading them.
     servedBytes: isWeightsOnly(state) ? undefined : model.spec.serving && state.versions[0]?.size,
-    ignoresRollout: model.spec.rollout !== undefined && state.rollout === undefined,
+    awaitsRollout: model.spec.rollout !== undefined && state.rollout === undefined,
   }
 }
 
@@ -230,11 +230,6 @@ function findBlocker({ phase, reason }: ModelState): string | undefined {
   return reason === 'AwaitingPush' ? reason : undefined
 }
 
-function describeAdmission({ status }: EdgeModelResource, state: ModelState): string {
-  // The operator withholds the model from a hub that would ignore some of its settings.
-  const outdated = status?.conditions?.find(
-    ({ type, reason }) => type === 'Admitted' && reason === 'HubOutdated',
-  )
-  if (outdated && state.phase === Phase.UNKNOWN) return `${outdated.reason}: ${outdated.message}`
+function describeAdmission(state: ModelState): string {
   return state.message === '' ? 'the hub is reading the model file' : `${state.reason}: ${state.message}`
 }

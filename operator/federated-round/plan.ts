@@ -11,11 +11,12 @@ import type {
 import { LateUpdates } from '#federation/wire/generated/tributary.ts'
 import { memoize } from '#util/memoize.ts'
 import { getOperatorType } from './campaign-types/index.ts'
-import { getRevision } from './hub-support.ts'
+import { NEW_FIELDS, planNeed } from '../runtime/new-fields.ts'
+import { getRevision } from './revision.ts'
 import type { Observation } from './types.ts'
 import { getPodName } from './participants/participants.ts'
 import { getEvaluators, listVacantProfiles, findNode } from './participants/pool.ts'
-import { listPlannedFields } from './planner/facts.ts'
+import { needsFacts } from './planner/facts.ts'
 
 export interface PlanParts {
   round: RoundPlan | undefined
@@ -59,8 +60,12 @@ export function buildCampaignPlan(observed: Observation, parts: PlanParts): Camp
     tiers: parts.tiers,
     lateUpdates: LATE_UPDATES[campaign.spec.lateUpdates],
     revision: getRevision(observed),
-
-    ...(listPlannedFields(observed).length > 0 && { tracksNodes: true }),
+    ...planNeed(NEW_FIELDS.training, {
+      campaign: campaign.spec,
+      model: observed.model?.spec,
+      profiles: [...observed.profiles, ...(observed.evaluatorProfiles ?? [])].map(({ spec }) => spec),
+    }),
+    ...(needsFacts(observed) && { tracksNodes: true }),
   }
 }
 

@@ -10,7 +10,7 @@ import {
   resolveProtection,
 } from '#federation/privacy/settings-from-spec.ts'
 import { findUnitConflict, PROTECT_GROUPS, type ProtectedUnit } from '#federation/privacy/unit-conflicts.ts'
-import { getRevision } from './hub-support.ts'
+import { getRevision } from './revision.ts'
 import type { ModelView, Observation } from './types.ts'
 
 /** No edit can repair these conflicts, because privacy and the model's inputs and outputs are immutable. */

@@ -22,7 +22,7 @@ import {
   T0,
 } from '../testing/builders.ts'
 import { decide } from './decide.ts'
-import { getRevision } from './hub-support.ts'
+import { getRevision } from './revision.ts'
 import { buildCampaignPlan } from './plan.ts'
 import { deriveEvents } from './status/events.ts'
 import { getModelDataConfig, getSurveyShape } from './training-pod/dataset-config.ts'
@@ -39,10 +39,6 @@ const withGuarantee = (fields: object) => ({
 
 function observe(spec: object, state: Partial<CampaignState> = {}, others: Partial<Observation> = {}) {
   const hub = aHubState({
-    supportsTasks: true,
-    supportsTrainers: true,
-    supportsProtection: true,
-    supportsSamplingRate: true,
     revision: 1,
     ...state,
   })
@@ -114,39 +110,6 @@ describe('plan and pods', () => {
     expect(forNodes.training?.training).not.toContain('privacy')
     expect(forNodes.bestBy).toBe('accuracy')
     expect(buildPlan(observe(withGuarantee({ maxMetric: 5 }))).bestBy).toBe('loss')
-  })
-})
-
-describe.each([
-  [clipped, 'spec.aggregation.clipping, spec.aggregation.maxSamples'],
-  [Nodes, 'spec.aggregation.clipping, spec.privacy'],
-  [masked, 'spec.aggregation.maxSamples, spec.privacy'],
-])('a hub that does not announce support', (spec, fields) => {
-  const old = { supportsProtection: undefined }
-
-  it('gets no plan, and no pod is created', () => {
-    const decision = decide(observe(spec, { ...old, known: false }))
-    expect(decision.actions).toEqual([])
-    expect(decision.status?.privacy).toBeUndefined()
-    expect(findCondition(decision, 'Progressing')).toMatchObject({
-      reason: 'HubOutdated',
-      message: expect.stringContaining(`${fields};`) as unknown,
-    })
-    expect(listKinds(decide(observe(spec, { known: false })))).toContain('applyCampaign')
-  })
-
-  it('pauses a running campaign that it cannot read, instead of failing it', () => {
-    const { status } = decide(observe(spec, { current: aRoundState({ round: 2 }) }))
-    const decision = decide(
-      observe(spec, { ...old, known: false }, { campaign: aCampaign(spec, { status }) }),
-    )
-    expect(decision.actions).toEqual([])
-    expect(decision.status).toMatchObject({ phase: 'Waiting', round: 2 })
-    expect(decision.status?.privacy).toEqual(status?.privacy)
-  })
-
-  it('gets no plan of a suspended campaign', () => {
-    expect(listKinds(decide(observe({ ...spec, suspend: true }, old)))).not.toContain('applyCampaign')
   })
 })
 

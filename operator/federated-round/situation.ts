@@ -5,6 +5,7 @@
 //   round open → Running                   round done → Publishing → Completed, or the next round
 //   too few usable nodes → Waiting         attempt below quorum → retry, then Failed
 import { campaignProblem, type Problem, type Reason } from '#crds/problems/problems.ts'
+import { RELEASE_TOO_OLD } from '#federation/releases.ts'
 import type { RoundPlan, RoundState } from '#federation/wire/generated/tributary.ts'
 import { isConditionTrue } from '../runtime/conditions.ts'
 import type { Observation } from './types.ts'
@@ -13,6 +14,7 @@ import {
   findLastDoneRound,
   findOpenRound,
   listCarriedNodes,
+  getParticipantStates,
   getPublishedVersion,
   findRoundBelowQuorum,
   findCompletion,
@@ -28,8 +30,6 @@ import { findProfileError } from './participants/profile-errors.ts'
 import { findChartDenial, findDatasetDenial } from './participants/trainer-access.ts'
 import { formatSuspect, withFirstIssue, withNodeFailure } from './status/node-failure.ts'
 import { adviseOnDivergence } from './status/remedies.ts'
-import { listPlannedFields } from './planner/facts.ts'
-import { isHubTooOld, listUnsupported } from './hub-support.ts'
 import { findModelConflict, findSettingsConflict } from './privacy-conflicts.ts'
 import { checkMinRows } from './min-rows.ts'
 import { planNextRound } from './next-round.ts'
@@ -47,7 +47,6 @@ export type Situation =
   | { kind: 'backingOff'; round: RoundState; until: number }
   | { kind: 'running'; round: RoundState }
   | { kind: 'publishing'; round: RoundState; publishedRound: number }
-  | { kind: 'hubOutdated'; message: string }
   | { kind: 'planning'; plan: RoundPlan; short: RoundState | undefined }
 
 /** Backoff after the first attempt that misses its quorum; doubles with each further attempt. */
@@ -72,7 +71,6 @@ const CHECKS: Check[] = [
   checkAugmentation,
   checkHubFailure,
   checkRoundOpen,
-  checkHubOutdated,
   checkPublishDue,
   checkRoundsDone,
   checkSuspended,
@@ -125,23 +123,11 @@ function checkHubUnreachable({ hub }: Observation): Situation | undefined {
   return hub.kind === 'unreachable' ? { kind: 'hubUnreachable', message: hub.message } : undefined
 }
 
-/** Precedes the open round, which would create pods, and the check for lost data, which an older hub cannot answer. */
+/** Precedes the open round, which would create pods. */
 function checkProtection(observed: Observation): Situation | undefined {
   const { campaign, model = {} } = observed
   const conflict = findSettingsConflict(observed) ?? findModelConflict(campaign.spec, model)
-  if (conflict !== undefined) return toFailed({ reason: 'PrivacyConflict', message: conflict })
-  const fields = listUnsupported(
-    observed,
-    'protection',
-    'independentRows',
-    'samplingRate',
-    'sampleWeights',
-    'trees',
-    'evaluators',
-    'offlineSeconds',
-    'storedClassWeights',
-  )
-  return fields.length === 0 ? undefined : (checkSuspended(observed) ?? toHubOutdated(fields.join(', ')))
+  return conflict === undefined ? undefined : toFailed({ reason: 'PrivacyConflict', message: conflict })
 }
 
 /** Fails the campaign if the hub lost data. Otherwise the hub would repeat rounds that nodes already trained. */
@@ -161,15 +147,11 @@ function checkModelReplaced({ hub, model, campaign }: Observation): Situation | 
   return toFailed(campaignProblem('ModelReplaced', campaign.spec.modelRef?.name ?? ''))
 }
 
-/** Precedes the open round, which would create pods and send plans, and the model, which an older hub may reject. */
+/** Precedes the open round, which would create pods and send plans. */
 function checkTrainer(observed: Observation): Situation | undefined {
   const denial = findChartDenial(observed) ?? findDatasetDenial(observed)
-  if (denial === undefined && !isHubTooOld(observed)) return undefined
-  const blocked =
-    denial === undefined
-      ? toHubOutdated('spec.trainer')
-      : waitOrTimeOut(observed, { reason: 'TrainerNotAllowed', message: denial })
-  return checkSuspended(observed) ?? blocked
+  if (denial === undefined) return undefined
+  return checkSuspended(observed) ?? waitOrTimeOut(observed, { reason: 'TrainerNotAllowed', message: denial })
 }
 
 function checkModelAdmitted(observed: Observation): Situation | undefined {
@@ -219,25 +201,17 @@ function checkRoundOpen(observed: Observation): Situation | undefined {
   return round && !isOpenRoundHeld(observed) ? { kind: 'running', round } : undefined
 }
 
-function checkHubOutdated(observed: Observation): Situation | undefined {
-  const unplanned = observed.planning ? [] : listPlannedFields(observed)
-  const fields = [...listUnsupported(observed, 'tasks'), ...unplanned]
-  return fields.length === 0 ? undefined : toHubOutdated(fields.join(', '))
-}
-
-function toHubOutdated(fields: string): Situation {
-  const message = `the hub runs an older release that does not support this ${fields}; upgrade it`
-  return { kind: 'hubOutdated', message }
-}
-
 function checkPublishDue(observed: Observation): Situation | undefined {
   const done = findLastDoneRound(observed)
   const round = done && findRoundToPublish(observed, done)
   if (!done || round === undefined) return undefined
   if (getPublishedVersion(observed, round) !== undefined && !needsNewRanking(observed)) return undefined
-  if (!observed.model?.ignoresRollout) return { kind: 'publishing', round: done, publishedRound: round }
-  const message = `cannot publish round ${round}: the hub runs an older release that does not support the EdgeModel's spec.rollout; upgrade it`
-  return { kind: 'hubOutdated', message }
+  if (!observed.model?.awaitsRollout) return { kind: 'publishing', round: done, publishedRound: round }
+  const name = observed.campaign.spec.modelRef?.name ?? ''
+  return waitOrTimeOut(
+    observed,
+    campaignProblem('ModelNotReady', name, 'the hub has not received spec.rollout yet'),
+  )
 }
 
 function checkRoundsDone(observed: Observation): Situation | undefined {
@@ -262,6 +236,11 @@ function checkAttemptsExhausted(observed: Observation): Situation | undefined {
   // Late updates may complete the quorum after the attempt has closed. Allow one extra attempt to merge them.
   const attempts = short.received < minUpdates ? maxAttempts : maxAttempts + 1
   if (short.attempt < attempts) return undefined
+  // An upgrade must not end a campaign whose quorum returns as soon as its old pods are replaced.
+  const tooOld = getParticipantStates(observed).filter(
+    ({ failureReason }) => failureReason === RELEASE_TOO_OLD,
+  )
+  if (tooOld.length > 0 && short.received + tooOld.length >= minUpdates) return undefined
   const details = { receivedUpdates: short.received, requiredUpdates: minUpdates }
   return toFailed(
     withNodeFailure(observed, {

@@ -30,7 +30,7 @@ const RESULT = { nodes: 3, rows: 90, suppressedRows: 0, suppressedShare: 0, colu
 const pods = ['a', 'b', 'c'].map((node) => aPod(node))
 const done = aRoundState({ phase: Phase.DONE, received: 3, evaluations: 3, closedUnixMs: T0 })
 
-const hubWith = (state: Partial<CampaignState> = {}) => aHubState({ supportsTasks: true, ...state })
+const hubWith = (state: Partial<CampaignState> = {}) => aHubState({ ...state })
 const decideWith = (changes: Partial<Observation>): Decision =>
   decide(anObservation({ hub: hubWith({ known: false }), ...changes }))
 const findPlan = ({ actions }: Decision): CampaignPlan | undefined =>
@@ -173,29 +173,5 @@ describe('task Statistics', () => {
     expect(findCondition(decision, 'StatisticsComplete')?.message).toEqual(
       warning && expect.stringContaining(warning),
     )
-  })
-})
-
-describe('an older hub', () => {
-  const hub = aHubState({ known: false })
-
-  it.each([
-    ['task.type', { ...notTraining, task: { type: 'Evaluation' } }],
-    ['training.loss.type', { training: { loss: { type: 'Model' } } }],
-    ['evaluation.metrics', { evaluation: { metrics: ['auc'] } }],
-    ['evaluation.split', { evaluation: { split: 'Stratified' } }],
-    ['until.metric', { until: { metric: 'macroF1', atLeast: 0.9 } }],
-    ['until.patience', { until: { metric: 'loss', patience: 2 } }],
-    ['publish', { publish: 'BestRound' }],
-  ])('gets no campaign with a newer %s', (field, spec) => {
-    const decision = decideWith({ campaign: aCampaign(spec), hub })
-    expect(decision.actions).toEqual([])
-    expect(findCondition(decision, 'Ready')?.reason).toBe('HubOutdated')
-    expect(findCondition(decision, 'Ready')?.message).toContain(`spec.${field}`)
-  })
-
-  it('gets a campaign that uses nothing new', () => {
-    const campaign = aCampaign({ until: { metric: 'accuracy', atLeast: 0.9 } })
-    expect(listKinds(decideWith({ campaign, hub }))).toContain('applyCampaign')
   })
 })

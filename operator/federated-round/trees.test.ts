@@ -17,9 +17,6 @@ function observe(trees: object | undefined, state: Partial<CampaignState> = {}):
     completion: { minUpdates: 4 },
   }
   const hub = aHubState({
-    supportsTasks: true,
-    supportsProtection: true,
-    supportsTrees: true,
     revision: 1,
     ...state,
   })
@@ -47,15 +44,6 @@ describe('the plan of a campaign that grows trees', () => {
     expect(() => validateCampaignPlan({ ...plan, lateUpdates: LateUpdates.CARRY })).toThrow(
       'a sum of integers requires',
     )
-  })
-
-  it.each([undefined, { histograms: 'Plain' }])('does not go to an older hub with %o', (trees) => {
-    const observed = observe(trees, { known: false, supportsTrees: undefined })
-    expect(decide(observed).actions).toEqual([])
-    expect(findCondition(observed, 'Progressing')).toMatchObject({
-      reason: 'HubOutdated',
-      message: expect.stringContaining('spec.trainer.type') as unknown,
-    })
   })
 })
 

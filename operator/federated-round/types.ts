@@ -7,6 +7,7 @@ import type {
   PublishRequest,
   SurveyPlan,
 } from '#federation/wire/generated/tributary.ts'
+import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { RateLimits } from '#crds/device-profile/link.ts'
 import type { HubResult } from '../hub-client/hub-result.ts'
 import type { EdgeControllerView, DataProfile, FederatedRound, NodeView, PodView } from '../runtime/types.ts'
@@ -23,8 +24,9 @@ export interface ModelView {
   blocker?: string | undefined
   /** State of the agents that serve the model; undefined while the hub is unreachable. */
   agents: AgentState[] | undefined
-  /** The hub is an older release that would ignore spec.rollout and send a new version to all nodes at once. */
-  ignoresRollout?: boolean
+  /** The hub has not received spec.rollout yet, so it would send a new version to all nodes at once. */
+  awaitsRollout?: boolean
+  spec?: EdgeModelSpec
   /** The UID that versions are signed for, if the EdgeModel's status has one. It differs after an adoption. */
   signedUid?: string | undefined
   /** The name of the campaign that the model's spec.retraining uses as the template for retrainings. */

@@ -43,23 +43,22 @@ export interface HubClient {
   applyModel(plan: ModelPlan): Promise<void>
   getModel(uid: string): Promise<ModelState>
   deleteModel(uid: string): Promise<void>
-  /** Reports that the model's EdgeModel no longer exists. An older hub ignores this, and the model stays on the nodes. */
+  /** Reports that the model's EdgeModel no longer exists. */
   orphanModel(uid: string): Promise<void>
   /** No-op if the hub already has this plan. */
   applyCampaign(plan: CampaignPlan): Promise<void>
   getCampaign(uid: string): Promise<CampaignState>
-  /** What the hub knows about the nodes, for selecting a campaign's participants. Undefined for an older hub. */
-  getPlanning(uid: string): Promise<PlanningState | undefined>
-  /** The hub's completion record, or '' if none exists. Undefined for an older hub and in a simulation. */
+  /** What the hub knows about the nodes, for selecting a campaign's participants. */
+  getPlanning(uid: string): Promise<PlanningState>
+  /** The hub's completion record, or '' if none exists. Undefined in a simulation. */
   getCompletion(identity: CampaignIdentity): Promise<string | undefined>
   /** The next page of a campaign's round log, oldest first. Empty at its end, or if the hub has no such log. */
   readRounds(uid: string, afterRound: number): Promise<LoggedRound[]>
   /** `orphaned` means that the FederatedRound vanished without cleanup. The hub then keeps the completion record. */
   deleteCampaign(uid: string, options: { orphaned: boolean }): Promise<void>
   publishVersion(request: PublishRequest): Promise<ModelVersion>
-  /** Returns the state of a DeviceProfile's collectors, or undefined if the hub's release predates collectors. */
-  readCollection(request: CollectionRequest): Promise<CollectionState | undefined>
-  /** Does nothing if the hub's release predates twins. */
+  /** Returns the state of a DeviceProfile's collectors. */
+  readCollection(request: CollectionRequest): Promise<CollectionState>
   applyTwinPlan(plan: TwinPlan): Promise<void>
   /** Delivers notifications until the signal aborts. Reconnects with backoff. */
   watch(listener: HubListener, signal: AbortSignal): Promise<void>
@@ -67,8 +66,7 @@ export interface HubClient {
 }
 
 export interface SiteCalls {
-  /** Undefined if the hub's release predates sites. */
-  readSite(name: string): Promise<SiteState | undefined>
+  readSite(name: string): Promise<SiteState>
   applySite(plan: SitePlan): Promise<void>
 }
 
@@ -84,7 +82,7 @@ export interface HubClientOptions extends CallOptions {
 export function createControlClient(
   options: HubClientOptions,
   now: () => number,
-): HubClient & SiteCalls & { readTrust: () => Promise<TrustState | undefined> } {
+): HubClient & SiteCalls & { readTrust: () => Promise<TrustState> } {
   let client = createHubClient(ControlClient, options.endpoint)
   // Replaces the channel: gRPC has no connect timeout, so one hanging attempt would block all later calls.
   const reconnect = (): ControlClient => {
@@ -98,7 +96,7 @@ export function createControlClient(
     const bytes = Plan.encode({ kind }).finish()
     if (states.getPlanDigest(uid) === computeDigest(bytes)) return
     states.invalidatePlan(uid)
-    await rpc.sendPlan(kind, bytes)
+    await rpc.sendPlan(bytes)
   }
   return {
     applyModel: (plan) => apply(plan.uid, { $case: 'model', value: plan }),
@@ -108,7 +106,7 @@ export function createControlClient(
       states.forget(uid)
     },
     orphanModel: async (uid) => {
-      await rpc.callIfSupported((hub, ...rest) => hub.orphanModel({ uid }, ...rest))
+      await rpc.call((hub, ...rest) => hub.orphanModel({ uid }, ...rest))
       states.forget(uid)
     },
     applyCampaign: (plan) => apply(plan.uid, { $case: 'campaign', value: plan }),
@@ -124,24 +122,22 @@ export function createControlClient(
       return campaign?.completion
     },
     readRounds: async (uid, afterRound) => {
-      const page = await rpc.callIfSupported<RoundsPage>((hub, ...rest) =>
-        hub.readRounds({ uid, afterRound }, ...rest),
-      )
-      return (page?.rounds ?? []).map((json) => LoggedRound.parse(JSON.parse(json)))
+      const page = await rpc.call<RoundsPage>((hub, ...rest) => hub.readRounds({ uid, afterRound }, ...rest))
+      return page.rounds.map((json) => LoggedRound.parse(JSON.parse(json)))
     },
     deleteCampaign: async (uid, deletion) => {
       await rpc.call((hub, ...rest) => hub.deleteCampaign({ uid, ...deletion }, ...rest))
       states.forget(uid)
     },
     publishVersion: (request) => rpc.call((hub, ...rest) => hub.publishVersion(request, ...rest)),
-    readCollection: (request) => rpc.callIfSupported((hub, ...rest) => hub.readCollection(request, ...rest)),
-    readTrust: () => rpc.callIfSupported((hub, ...rest) => hub.readTrust({}, ...rest)),
-    readSite: (name) => rpc.callIfSupported((hub, ...rest) => hub.readSite({ name }, ...rest)),
+    readCollection: (request) => rpc.call((hub, ...rest) => hub.readCollection(request, ...rest)),
+    readTrust: () => rpc.call((hub, ...rest) => hub.readTrust({}, ...rest)),
+    readSite: (name) => rpc.call((hub, ...rest) => hub.readSite({ name }, ...rest)),
     applySite: async (plan) => {
-      await rpc.callIfSupported((hub, ...rest) => hub.applySite(plan, ...rest))
+      await rpc.call((hub, ...rest) => hub.applySite(plan, ...rest))
     },
     applyTwinPlan: async (plan) => {
-      await rpc.callIfSupported((hub, ...rest) => hub.applyTwinPlan(plan, ...rest))
+      await rpc.call((hub, ...rest) => hub.applyTwinPlan(plan, ...rest))
     },
     watch: (listener, signal) => watchWithRetry(reconnect, listener, signal, options),
     close: () => {

@@ -6,7 +6,7 @@ import { federatedRounds } from '../runtime/custom-resources.ts'
 import type { ObjectIdentity } from '../runtime/types.ts'
 import { type HubResult, tryHubCall } from './hub-result.ts'
 import { reportRejections } from './rejections.ts'
-import { HubError } from './rpc.ts'
+import { HubError, OtherReleaseError } from './rpc.ts'
 
 interface Seen {
   hub: HubResult<unknown>
@@ -19,15 +19,15 @@ interface Status {
 
 const summarize = ({ conditions }: Status): string | undefined => conditions[0]?.reason
 
-const fail = (code: Code): Promise<never> =>
-  Promise.reject(new HubError({ code, details: 'no' } as ServiceError))
+const fail = (code: Code | Error): Promise<never> =>
+  Promise.reject(code instanceof Error ? code : new HubError({ code, details: 'no' } as ServiceError))
 
 /** An object that wants `wanted` while the hub is known. Each pass returns its conditions and the actions that ran. */
 function createObject() {
   const world = {
     generation: 1,
     wanted: ['createPod', 'writeAccount', 'plan'],
-    readError: undefined as Code | undefined,
+    readError: undefined as Code | Error | undefined,
     planError: undefined as Code | undefined,
     status: undefined as Status | undefined,
   }
@@ -79,7 +79,8 @@ it.each([
   [Code.PERMISSION_DENIED, `${REJECTED}: `],
   [Code.INVALID_ARGUMENT, `${REJECTED}: `],
   [Code.UNAVAILABLE, 'Ready=Unknown HubUnreachable, Reconciling=True HubUnreachable: '],
-])('reports a read that fails with code %d as %s', async (readError, expected) => {
+  [new OtherReleaseError('no'), 'Ready=Unknown HubOutdated, Reconciling=True HubOutdated: '],
+])('reports a read that fails with %s as %s', async (readError, expected) => {
   const { world, pass } = createObject()
   world.readError = readError
   expect(await pass()).toBe(expected)

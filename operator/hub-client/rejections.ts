@@ -1,5 +1,6 @@
 // Turns a permanent error of the hub into the object's condition. The reconciler decides as in an outage, so the object
 // waits and starts no work, but its conditions say HubRejected. Only the rejected call is repeated, until it succeeds.
+// A hub of another release is handled as an outage too, and the conditions say HubOutdated.
 import { findCondition } from '#crds/common/find-condition.ts'
 import type { Condition } from '#crds/common/kubernetes.ts'
 import { modelProblem } from '#crds/problems/problems.ts'
@@ -73,13 +74,10 @@ export function reportRejections<Seen, Status extends Conditioned, Action extend
     decide: ({ seen, retries = [], isEdited }) => {
       const { status, actions = [], ...outcome } = inner.decide(seen)
       const hub = options.getHub(seen)
-      const reported =
-        status && hub?.kind === 'unreachable' && hub.isRejection
-          ? withAttention(
-              { status: withCause(status, inner.subject(seen).status, hub.message, options.condition) },
-              (rejected) => options.summarize?.(rejected, seen),
-            ).status
-          : status
+      const explained = status && explainOutage(status, inner.subject(seen).status, hub, options.condition)
+      const reported = explained
+        ? withAttention({ status: explained }, (each) => options.summarize?.(each, seen)).status
+        : status
       return {
         ...outcome,
         ...(reported && !isEdited && { status: reported }),
@@ -117,6 +115,24 @@ function planRetries<Seen, Status, Action extends { kind: string }>(
   if (actions.some(({ kind }) => kind === actionKind))
     return actions.filter(({ kind }) => kind === actionKind || kind === prerequisite)
   return actionKind === lasting && subject.generation === generation ? [] : undefined
+}
+
+/** Returns undefined unless the hub only seems to be unreachable. */
+function explainOutage<Status extends Conditioned>(
+  status: Status,
+  previous: Status | undefined,
+  hub: HubResult<unknown> | undefined,
+  also?: string,
+): Status | undefined {
+  if (hub?.kind !== 'unreachable') return undefined
+  if (hub.isRejection) return withCause(status, previous, hub.message, also)
+  if (!hub.isOutdated) return undefined
+  const conditions = status.conditions?.map((condition) =>
+    condition.reason === 'HubUnreachable'
+      ? { ...condition, reason: 'HubOutdated', message: hub.message }
+      : condition,
+  )
+  return { ...status, conditions }
 }
 
 function withCause<Status extends Conditioned>(

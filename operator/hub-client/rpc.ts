@@ -1,11 +1,9 @@
 // The operator's RPCs to the hub, each with a deadline. States and plans are streamed in chunks, so message size does
-// not grow with the fleet. If the hub lacks the streaming RPCs, the older RPCs are used.
+// not grow with the fleet.
 import { type ClientUnaryCall, Metadata, type ServiceError, status as Code } from '@grpc/grpc-js'
 import {
-  Change_Kind as Kind,
   StateChanges,
   type ControlClient,
-  type Plan,
   type PlanTaken,
   type StateRequest,
 } from '#federation/wire/generated/tributary.ts'
@@ -17,6 +15,8 @@ export interface CallOptions {
   timeoutMs?: number
   /** Returns a diagnosis to append to the error when the hub is unreachable. */
   diagnose?: () => string | undefined
+  /** If set, reading a state fails for a hub of another release, so that no reconciler sends that hub a plan. */
+  release?: string
 }
 
 interface Deadline {
@@ -56,41 +56,23 @@ export class HubRpc {
 
   /** Returns the changes since `request.version`. */
   async readState(request: StateRequest): Promise<StateChanges> {
-    return withFallback(
-      () => this.#readChanges(request),
-      async () => {
-        const { uid } = request
-        const whole = { ...StateChanges.fromPartial({}), whole: true }
-        return request.kind === Kind.MODEL
-          ? { ...whole, model: await this.call((client, ...rest) => client.getModel({ uid }, ...rest)) }
-          : { ...whole, campaign: await this.call((client, ...rest) => client.getCampaign({ uid }, ...rest)) }
-      },
-    )
-  }
-
-  /** Like `call`, but returns undefined if the hub's release lacks the RPC. */
-  callIfSupported<Response>(send: Send<Response>): Promise<Response | undefined> {
-    return withFallback<Response | undefined>(
-      () => this.call(send),
-      () => Promise.resolve(undefined),
+    const changes = await this.#readChanges(request)
+    const { release } = this.#options
+    if (release === undefined || changes.release === release) return changes
+    const found = changes.release === undefined ? 'an older release' : `release ${changes.release}`
+    throw new OtherReleaseError(
+      `the hub runs ${found} and the operator runs ${release}: finish the chart's upgrade or rollback`,
     )
   }
 
   /** @param bytes the encoded plan */
-  async sendPlan(kind: NonNullable<Plan['kind']>, bytes: Uint8Array): Promise<void> {
-    await withFallback<unknown>(
-      () =>
-        this.call<PlanTaken>((client, ...rest) => {
-          const stream = client.sendPlan(...rest)
-          for (const piece of splitIntoPieces(bytes)) stream.write(piece)
-          stream.end()
-          return stream
-        }),
-      () =>
-        kind.$case === 'model'
-          ? this.call((client, ...rest) => client.applyModel(kind.value, ...rest))
-          : this.call((client, ...rest) => client.applyCampaign(kind.value, ...rest)),
-    )
+  async sendPlan(bytes: Uint8Array): Promise<void> {
+    await this.call<PlanTaken>((client, ...rest) => {
+      const stream = client.sendPlan(...rest)
+      for (const piece of splitIntoPieces(bytes)) stream.write(piece)
+      stream.end()
+      return stream
+    })
   }
 
   async #readChanges(request: StateRequest): Promise<StateChanges> {
@@ -107,17 +89,8 @@ export class HubRpc {
   }
 }
 
-/** Falls back on UNIMPLEMENTED. The outcome is not cached, because the hub may be upgraded at any time. */
-async function withFallback<Result>(
-  call: () => Promise<Result>,
-  fallback: () => Promise<Result>,
-): Promise<Result> {
-  try {
-    return await call()
-  } catch (error) {
-    if (error instanceof HubError && error.code === Code.UNIMPLEMENTED) return fallback()
-    throw error
-  }
+export class OtherReleaseError extends Error {
+  override readonly name = 'OtherReleaseError'
 }
 
 function isServiceError(error: unknown): error is ServiceError {

@@ -1,13 +1,12 @@
 // Tests state and plan exchange between the operator's client and the hub, including the fallback for older hubs.
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import { afterEach, describe, expect, it } from 'vitest'
+import { RELEASE } from '#federation/releases.ts'
 import { startMuxServer, type MuxServer } from '#federation/coordinator/server/server.ts'
 import { CAMPAIGN, campaignPlan, MODEL } from '#federation/coordinator/testing/plans.ts'
 import {
   CampaignPlan,
-  CampaignState,
   ControlService,
-  ModelState,
   StateChanges,
   type ControlServer,
   type Piece,
@@ -19,17 +18,19 @@ import { operatorToken } from '#hub/testing/fakes.ts'
 import { startTestHub, type TestHub } from '#hub/testing/harness.ts'
 import { modelPlan } from '#hub/testing/scenario.ts'
 import { createControlClient, type HubClient } from './hub-client.ts'
+import { tryHubCall } from './hub-result.ts'
 
 const closing: (() => unknown)[] = []
 afterEach(async () => {
   for (const close of closing.splice(0).toReversed()) await close()
 })
 
-function connectClient(port: number, authority: string): HubClient {
+function connectClient(port: number, authority: string, release = RELEASE): HubClient {
   const readToken = () => Promise.resolve(operatorToken)
   const endpoint = { host: '127.0.0.1', port, authority, readToken }
-  const client = createControlClient({ endpoint, random: () => 0, onStreamError: () => undefined }, () =>
-    Date.now(),
+  const client = createControlClient(
+    { endpoint, release, random: () => 0, onStreamError: () => undefined },
+    () => Date.now(),
   )
   closing.push(() => client.close())
   return client
@@ -160,29 +161,17 @@ describe('plan deduplication', () => {
   })
 })
 
-describe('hub client against an older hub', () => {
-  it('falls back to the RPCs that the older release implements', async () => {
-    const campaign = CampaignState.fromPartial({ uid: CAMPAIGN, known: true, participants: [{ node: 'a' }] })
-    const model = ModelState.fromPartial({ uid: MODEL, agents: [{ node: 'a' }] })
-    const plans: unknown[] = []
-    const { client } = await startStub({
-      getCampaign: (_call, callback) => callback(null, campaign),
-      getModel: (_call, callback) => callback(null, model),
-      applyCampaign: ({ request }, callback) => {
-        plans.push(request)
-        callback(null, campaign)
-      },
-      applyModel: ({ request }, callback) => {
-        plans.push(request)
-        callback(null, model)
-      },
-    })
-    expect([await client.getCampaign(CAMPAIGN), await client.getModel(MODEL)]).toEqual([campaign, model])
-    await client.applyModel(modelPlan())
-    await client.applyCampaign(campaignPlan())
-    expect(plans).toEqual([modelPlan(), campaignPlan()])
-    expect(await client.readCollection({ profile: 'uid', namespace: 'city' })).toBeUndefined()
-    expect(await client.getCompletion(identity)).toBeUndefined()
-    await expect(client.orphanModel(MODEL)).resolves.toBeUndefined()
+describe('hub client that expects a release', () => {
+  it.each([
+    [RELEASE, { kind: 'known' }],
+    [
+      '9.0.0',
+      { isOutdated: true, message: expect.stringContaining(`hub runs release ${RELEASE}`) as unknown },
+    ],
+  ])('reads the state of a real hub only if that hub has the release: %s', async (release, expected) => {
+    const { test } = await startHub()
+    const client = connectClient(test.hub.port, test.authority, release)
+    expect(await tryHubCall(() => client.getModel(MODEL))).toMatchObject(expected)
+    expect(await tryHubCall(() => client.getCampaign(CAMPAIGN))).toMatchObject(expected)
   })
 })

@@ -52,9 +52,8 @@ export class StateCache {
     return requireState((await this.#latest({ kind: Kind.CAMPAIGN, uid })).campaign)
   }
 
-  /** Undefined for an older hub, which answers with the campaign's state. */
-  async planning(uid: string): Promise<PlanningState | undefined> {
-    return (await this.#latest({ kind: Kind.CAMPAIGN, uid, planning: true })).planning
+  async planning(uid: string): Promise<PlanningState> {
+    return requireState((await this.#latest({ kind: Kind.CAMPAIGN, uid, planning: true })).planning)
   }
 
   /** Digest of the hub's current plan, if the hub has reported it since the last plan was sent. */
@@ -79,7 +78,7 @@ export class StateCache {
       () => new Entry((version) => this.#read({ ...request, version })),
     )
     const latest = await entry.latest()
-    // The hub does not know the object, or is an older release without incremental state.
+    // The hub does not know the object.
     if (latest.version === '' && latest.plan === '') this.#entries.delete(key)
     return latest
   }

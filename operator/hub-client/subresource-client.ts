@@ -53,7 +53,7 @@ export function createSubresourceClient(
 function toApiError(error: ServiceError, diagnose: CallOptions['diagnose']): ApiError {
   const reason = getErrorReason(error)
   const status = reason === 'DiskFull' ? 507 : HTTP_STATUS[error.code]
-  if (error.code === Code.UNIMPLEMENTED || reason === 'HubOutdated') {
+  if (reason === 'HubOutdated') {
     const message = 'the hub is older than the operator; wait until the upgrade has finished'
     return new ApiError({ status: 503, reason: 'HubOutdated', message })
   }

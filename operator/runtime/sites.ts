@@ -32,6 +32,7 @@ export function toSiteNode({
     site: {
       uid,
       namespaces: spec.namespaces,
+      release: status.version,
       serves: status.serves,
       ...(status.collects && { collector: isFailing ? 'Failing' : 'Running' }),
       campaigns: status.campaigns ?? [],

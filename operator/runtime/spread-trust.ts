@@ -18,7 +18,7 @@ const CLEAN_PASSES = 2
 export interface TrustSource {
   issuerSecret: string | undefined
   /** Undefined if the hub is too old to report. */
-  readTrust: () => Promise<TrustState | undefined>
+  readTrust: () => Promise<TrustState>
 }
 
 interface SpreadOptions extends TrustSource {

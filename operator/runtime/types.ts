@@ -56,6 +56,8 @@ export interface NodeView {
 export interface SiteView {
   uid: string
   namespaces: readonly string[]
+  /** Absent until the site has reported. */
+  release?: string | undefined
   serves?: boolean | undefined
   /** Set if the site runs a collector. */
   collector?: 'Running' | 'Failing'

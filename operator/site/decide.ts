@@ -8,6 +8,7 @@ import {
   type SiteReport,
   digestValue,
 } from '#federation/sites/documents.ts'
+import { checkRelease, type ReleaseProblem } from '#federation/releases.ts'
 import type { SiteState } from '#federation/wire/generated/tributary.ts'
 import type { HubResult } from '../hub-client/hub-result.ts'
 import { buildCommonStatus, formatTimestamp, isConditionTrue } from '../runtime/conditions.ts'
@@ -24,8 +25,7 @@ export interface SiteObservation extends Pick<Orders, 'assignments' | 'running' 
   now: number
   site: Observed<SiteSpec, SiteStatus>
   isNameTaken: boolean
-  /** The state is undefined if the hub is too old. */
-  hub: HubResult<SiteState | undefined>
+  hub: HubResult<SiteState>
   report: SiteReport | undefined
 }
 
@@ -33,7 +33,8 @@ export type SiteAction = { kind: 'revoke' } | { kind: 'admit'; orders: Omit<Orde
 
 export function decideSite(observed: SiteObservation): Outcome<SiteStatus, SiteAction> {
   const { site, hub, running, probe, models, isNameTaken } = observed
-  const assignments = observed.assignments.slice(0, MAX_SITE_CAMPAIGNS)
+  // A site that is too old still gets its orders, because its actuators need the models that they describe.
+  const assignments = checkSiteRelease(observed) ? [] : observed.assignments.slice(0, MAX_SITE_CAMPAIGNS)
   const orders = {
     formatVersion: 1,
     siteKey: site.spec.publicKey,
@@ -50,10 +51,15 @@ export function decideSite(observed: SiteObservation): Outcome<SiteStatus, SiteA
   }
 }
 
+function checkSiteRelease({ site, report }: SiteObservation): ReleaseProblem | undefined {
+  const release = report?.softwareVersion ?? site.status?.version
+  return release === undefined ? undefined : checkRelease('site', release)
+}
+
 function buildStatus(observed: SiteObservation, assignments: readonly SiteAssignment[]): SiteStatus {
   const { site, report, now } = observed
   const { lastContactTime, ...ready } = assessContact(observed)
-  const problems = listProblems(observed)
+  const problems = [checkSiteRelease(observed) ?? [], listProblems(observed)].flat()
   const { version, serves, collects } = report
     ? { ...report, version: report.softwareVersion }
     : { ...site.status }
@@ -80,7 +86,6 @@ function assessContact(observed: SiteObservation): Contact {
   const { hub, isNameTaken } = observed
   if (isNameTaken) return siteProblem('NameConflict')
   if (hub.kind !== 'known') return assessSilence(observed, 0)
-  if (!hub.state) return siteProblem('HubOutdated')
   return hub.state.connected ? siteProblem('Connected') : assessSilence(observed, hub.state.silentMs)
 }
 
@@ -99,7 +104,7 @@ function listProblems({ hub, report, assignments }: SiteObservation): SiteReport
     return [{ reason: 'HubUnreachable', message: 'the hub is unreachable, so this status may be outdated' }]
   const own = {
     DocumentRejected:
-      hub.state?.report && !report && "the site's report has a wrong signature or an unknown format",
+      hub.state.report && !report && "the site's report has a wrong signature or an unknown format",
     TooManyCampaigns:
       assignments.length > MAX_SITE_CAMPAIGNS &&
       `${assignments.length} campaigns select the site; it gets the oldest ${MAX_SITE_CAMPAIGNS}`,

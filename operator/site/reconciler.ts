@@ -50,7 +50,7 @@ export function siteReconciler(
       const resource = sources.sites.get(name)
       if (!resource) return revoke(name)
       const state = await tryHubCall(() => hub.readSite(name))
-      const signed = state.kind === 'known' ? state.state?.report : undefined
+      const signed = state.kind === 'known' ? state.state.report : undefined
       return {
         ...listAssignments(sources, resource),
         probe: SiteProbe.safeParse(tryParseJson(resource.metadata.annotations?.[PREFLIGHT_ANNOTATION] ?? ''))

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { decide } from '../federated-round/decide.ts'
 import { aCampaign, aNode, anObservation, aProfile, T0 } from '../testing/builders.ts'
+import { checkRelease, RELEASE } from '#federation/releases.ts'
 import { SiteState } from '#federation/wire/generated/tributary.ts'
 import { findCondition } from '#crds/common/find-condition.ts'
 import type { SiteCampaignStatus } from '#crds/site/site.ts'
@@ -64,8 +65,10 @@ describe("a Site's status", () => {
       lastTransitionTime: entry.since,
     },
   ]
-  const getStatus = (state: Partial<SiteState> | undefined, terms = 'terms') =>
+  const models = [{ namespace, name, uid, facts: {} }]
+  const decideFor = (state: Partial<SiteState>, terms = 'terms', version = RELEASE) =>
     decideSite({
+      models,
       now: T0,
       isNameTaken: false,
       report: undefined,
@@ -74,15 +77,15 @@ describe("a Site's status", () => {
       site: {
         ...aCampaign(),
         spec: { publicKey: '', namespaces: [] },
-        status: { conditions, campaigns: [{ ...entry, state: 'Accepted' }] },
+        status: { version, conditions, campaigns: [{ ...entry, state: 'Accepted' }] },
       },
-      hub: { kind: 'known', state: state && SiteState.create(state) },
-    }).status
+      hub: { kind: 'known', state: SiteState.create(state) },
+    })
+  const getStatus = (state: Partial<SiteState>, terms?: string) => decideFor(state, terms).status
 
   it.each([
     [{ silentMs: 39_000 }, 'Connected'],
     [{ silentMs: 40_000 }, 'Disconnected'],
-    [undefined, 'HubOutdated'],
   ])('for %j is %s', (state, reason) => {
     expect(getStatus(state)?.conditions).toMatchObject([{ reason }])
   })
@@ -92,6 +95,14 @@ describe("a Site's status", () => {
     ['edited terms', 'Offered'],
   ])('keeps an answer without a report only for the same terms: %s', (terms, state) => {
     expect(getStatus({}, terms)?.campaigns).toMatchObject([{ state }])
+  })
+
+  it('offers a site that is too old no campaign, but still describes the models of its actuators', () => {
+    const { status, actions } = decideFor({ connected: true }, 'terms', '0.5.0')
+    expect(actions).toMatchObject([{ kind: 'admit', orders: { assignments: [], models } }])
+    expect(status?.campaigns).toBeUndefined()
+    expect(status?.problems).toEqual([checkRelease('site', '0.5.0')])
+    expect(decideFor({ connected: true }, 'terms', '0.6.0').status?.campaigns).toHaveLength(1)
   })
 
   it('shows a report that the site has not signed as a problem', () => {

@@ -37,9 +37,6 @@ export class PermitHub extends ScriptedHub {
     const { awaitedPermit, ...state } = await super.getCampaign(uid)
     const isAwaited = awaitedPermit && this.#granted.get(uid) !== awaitedPermit.round
     const support = {
-      supportsProtection: true,
-      supportsSamplingRate: true,
-      supportsTasks: true,
       revision: NEWEST_REVISION,
     }
     return { ...state, ...support, ...(isAwaited && { awaitedPermit }) }

@@ -54,7 +54,7 @@ export function aFleet(options: FleetOptions = {}, changes: Partial<Observation>
     model: { uid: 'uid-model', admitted: 'Yes', message: '', agents: [], parameterCount: PARAMETERS },
     profiles,
     nodes: nodes.map((node) => aNode(node, { labels: { site: 'north', node } })),
-    hub: aHubState({ known: current !== undefined, current, supportsTasks: true }),
+    hub: aHubState({ known: current !== undefined, current }),
     planning: {
       nodes: facts,
       sizes: CampaignSizes.fromPartial({ parameterBytes: BYTES, trainableBytes: BYTES }),

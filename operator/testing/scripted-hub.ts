@@ -48,9 +48,6 @@ export class ScriptedHub implements HubClient {
       const state =
         known?.state ??
         ModelState.fromPartial({
-          supportsLabelSettings: true,
-          supportsNamedInputs: true,
-          supportsOutputKinds: true,
           uid: plan.uid,
           phase: Phase.READY,
           versions: [{ version: 1, digest: 'sha256:1' }],
@@ -67,9 +64,6 @@ export class ScriptedHub implements HubClient {
         ModelState.fromPartial({
           uid,
           phase: Phase.UNKNOWN,
-          supportsLabelSettings: true,
-          supportsNamedInputs: true,
-          supportsOutputKinds: true,
         }),
     )
   }
@@ -120,7 +114,6 @@ export class ScriptedHub implements HubClient {
   getCampaign(uid: string): Promise<CampaignState> {
     return this.#respond(() => ({
       ...(this.campaigns.get(uid)?.state ?? CampaignState.fromPartial({ uid })),
-      supportsTrainers: true,
     }))
   }
 

@@ -4,6 +4,7 @@ import { buffer } from 'node:stream/consumers'
 import { pino } from 'pino'
 import { HubFollower } from '#edge-agent/fetcher/hub-follower.ts'
 import type { ModelServer } from '#edge-agent/fetcher/hub-follower.ts'
+import { RELEASE } from '#federation/releases.ts'
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import type { ServedDetails, ServedModel } from '#federation/wire/generated/tributary.ts'
@@ -52,7 +53,7 @@ export class Agent {
     const follower = new HubFollower({
       hub,
       node: models,
-      softwareVersion: 'fleet',
+      softwareVersion: RELEASE,
       log: LOG,
       random: Math.random,
       signal,

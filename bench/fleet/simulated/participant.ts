@@ -1,6 +1,7 @@
 // A simulated training pod. It uses the real protocol clients but sleeps instead of training.
 import { finished } from 'node:stream/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { RELEASE } from '#federation/releases.ts'
 import { createHubClient } from '#federation/wire/channel.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import { ParticipationClient } from '#federation/wire/generated/tributary.ts'
@@ -54,7 +55,7 @@ export class Participant {
         this.#send = send
         // The hub requests an evaluation again if its result was lost when the previous stream closed.
         this.#evaluatedRound = 0
-        const value = { campaign: task.campaign, softwareVersion: 'fleet', round: this.#trainedRound }
+        const value = { campaign: task.campaign, softwareVersion: RELEASE, round: this.#trainedRound }
         send({ kind: { $case: 'hello', value } })
       },
       onMessage: (assignment) => {

@@ -172,6 +172,14 @@ export const PREREQUISITES = {
       "Change what the message names, talk to the sites' owners, or lower spec.completion.minUpdates.",
     ),
   },
+  ReleaseTooOld: {
+    conditions: { ParticipantsAvailable: 'Warning' },
+    brief: 'sites run a release that is too old',
+    advice: critical(
+      'Too few nodes remain, because sites run a release that the center no longer supports.',
+      "Ask the sites' owners to upgrade them, or lower spec.completion.minUpdates.",
+    ),
+  },
   DataAllowanceTooSmall: {
     conditions: { ParticipantsAvailable: 'Warning' },
     advice: critical(

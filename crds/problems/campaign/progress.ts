@@ -177,8 +177,13 @@ export const PROGRESS = {
     ),
   },
   HubOutdated: {
-    conditions: { Progressing: 'Warning' },
-    advice: { ...HUB_ADVICE.HubOutdated, severity: 'Critical' },
+    conditions: {
+      ModelReady: 'None',
+      ParticipantsAvailable: 'None',
+      ControllersAvailable: 'None',
+      Progressing: 'Warning',
+    },
+    advice: HUB_ADVICE.HubOutdated,
   },
   HubRejected: hubRejected({
     ModelReady: 'None',

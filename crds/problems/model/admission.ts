@@ -118,15 +118,8 @@ export const ADMISSION = {
   },
   HubRejected: hubRejected({ Admitted: 'Warning', RolledOut: 'None', Published: 'None', Drifted: 'None' }),
   HubOutdated: {
-    conditions: {
-      Admitted: 'Warning',
-      RolledOut: 'Warning',
-      Published: 'Warning',
-      HistoryLimited: 'None',
-      ThreadsApplied: 'Warning',
-    },
+    conditions: { Admitted: 'None', RolledOut: 'None', Published: 'None', Drifted: 'None' },
     advice: HUB_ADVICE.HubOutdated,
-    note: 'If the spec has `rollout` and the hub does not support it at all, no version is published until you upgrade the hub.',
   },
   Admitted: {
     conditions: { Admitted: 'Normal' },

@@ -72,7 +72,7 @@ export const FEATURES = {
       'Some agents do not use the requested number of threads. They keep serving.',
       'If this lasts, lower spec.serving.threads, or upgrade the agents.',
     ),
-    note: 'Such an agent is still reloading the model, has too few CPUs, or runs an older release.',
+    note: 'Such an agent is still reloading the model, or has too few CPUs.',
   },
   ThreadsApplied: { conditions: { ThreadsApplied: 'None' } },
   Drifted: {

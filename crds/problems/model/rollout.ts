@@ -185,7 +185,7 @@ export const ROLLOUT = {
     conditions: { GatesPassed: 'None' },
     message: (gates: readonly string[]) => `no measurements recorded for ${gates.join(', ')}`,
     advice: info(
-      'A gate has no measurements: the model gets no requests or no labels, or its agents are outdated.',
+      'A gate has no measurements: the model gets no requests or no labels.',
       "Send requests to the step's nodes, or remove the gate from spec.rollout.gates.",
     ),
   },

@@ -20,14 +20,6 @@ const DISK_UNUSABLE: NodeAdvice = {
     DESCRIBE_NODE,
   ),
 }
-const OUTDATED_POD = {
-  brief: 'the pod on {node} runs an older release',
-  ...needsPod(
-    'The pod runs an older release that cannot do this task.',
-    'Delete the pod, so that it is created again.',
-    DELETE_POD,
-  ),
-}
 const trainerProblem = (cause: string): NodeAdvice => ({
   ...needsPod(cause, "Read the trainer's log."),
   traits: ['Logged'],
@@ -90,19 +82,21 @@ export const OF_PARTICIPANTS: Readonly<Record<string, NodeAdvice>> = {
   },
   SummaryRefused: warning('The hub rejected invalid data statistics.', "Check the node's data.", POD_LOG),
   EvaluationRefused: warning('The hub rejected invalid metrics.', "Check the node's data.", POD_LOG),
-  TaskNotSupported: OUTDATED_POD,
-  TrainerNotSupported: OUTDATED_POD,
-  TreesNotSupported: {
-    ...OUTDATED_POD,
-    cause: 'The pod runs release 0.4.0 or older, which cannot grow trees.',
-  },
-  EvaluatorNotSupported: {
-    ...OUTDATED_POD,
-    cause: 'The pod runs release 0.4.0 or older, which cannot be an evaluator.',
+  ReleaseTooOld: {
+    brief: '{node} runs a release that is too old',
+    ...needsPod(
+      'The training pod or site runs a release that is too old for this campaign, so it gets no work.',
+      "Delete the pod, so that it is created again. If the reason stays, remove or update the tag in the chart's image.edgeAgent.",
+      DELETE_POD,
+    ),
   },
   ProtectionNotSupported: {
-    ...OUTDATED_POD,
-    cause: "The pod or its edge controller lacks the campaign's clipping or privacy settings.",
+    brief: 'the pod on {node} has other privacy settings',
+    ...needsPod(
+      "The pod's privacy settings are not the campaign's.",
+      'Delete the pod, so that it is created again.',
+      DELETE_POD,
+    ),
   },
   GroupNotOpened: warning(
     "Too few members of the node's group stayed connected to unmask its sum, so their updates were dropped.",
@@ -249,11 +243,14 @@ export const OF_AGENTS: Readonly<Record<string, NodeAdvice>> = {
     "Read the new pod's log. If it is Pending, make room for two agents. To replace the old pod anyway, delete it.",
     AGENT_LOG,
   ),
-  AgentOutdated: warning(
-    'The agent is too old to install this version.',
-    'Upgrade the agents.',
-    'kubectl rollout status -n {system} daemonset/tributary-agent',
-  ),
+  ReleaseTooOld: {
+    brief: 'the agent on {node} is too old',
+    ...warning(
+      'The agent or its fetcher runs a release that is too old for this model. It keeps serving, but gets no new version.',
+      "Remove or update the tag in the chart's image.edgeAgent, and check that the node has the new image.",
+      DESCRIBE_AGENT,
+    ),
+  },
   DownloadFailed: warning(
     'The node cannot download the version. It retries.',
     'Check its link.',

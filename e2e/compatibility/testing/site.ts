@@ -32,7 +32,6 @@ import {
 import { clockAt } from './clock-at.ts'
 import { type Cluster, connectAsOperator, startCluster, SYSTEM, TIMEOUT_MS } from './cluster.ts'
 import { isPortOpen } from './is-port-open.ts'
-import { type Decisions, computeDecisions } from './operator.ts'
 import { Program, type ProgramStart } from './program.ts'
 
 const AGENT_POD = { node: 'edge-a', pod: 'agent', namespace: SYSTEM, serviceAccount: 'tributary-agent' }
@@ -243,11 +242,6 @@ export class Site {
       ...changes,
     }
     await this.#operator.applyModel(plan)
-  }
-
-  /** Returns the current operator's decisions for the hub's state. */
-  async decisions(rollout?: object): Promise<Decisions> {
-    return await computeDecisions(this.#operator, rollout)
   }
 
   async model(): Promise<ModelState> {

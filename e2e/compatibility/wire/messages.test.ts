@@ -4,7 +4,7 @@ import { join } from 'node:path'
 
 import { expect, it } from 'vitest'
 
-import { PRESENT, LAST_RELEASE, RECORDED } from '../release.ts'
+import { LAST_RELEASE, PRESENT, RECORDED } from '../release.ts'
 
 /** Rules for `buf breaking`. Deleting a field breaks older programs even if its number is reserved. */
 const RULES = [
@@ -16,6 +16,10 @@ const RULES = [
   'RPC_NO_DELETE',
   'PACKAGE_SERVICE_NO_DELETE',
 ]
+const FOUND_STATUS = 100
+
+/** The previous release's operator makes these calls only if the hub lacks `ReadState` and `SendPlan`. */
+const UNUSED = ['ApplyModel', 'GetModel', 'ApplyCampaign', 'GetCampaign']
 
 it.each([LAST_RELEASE])('keeps the protobuf schema compatible with release %s', (release) => {
   const config = JSON.stringify({ version: 'v2', breaking: { use: RULES } })
@@ -25,5 +29,9 @@ it.each([LAST_RELEASE])('keeps the protobuf schema compatible with release %s', 
     ['breaking', '.', '--against', against, '--config', config],
     { cwd: join(PRESENT, 'libraries/federation/wire'), encoding: 'utf8' },
   )
-  expect({ lost: stdout, problem: stderr, status }).toEqual({ lost: '', problem: '', status: 0 })
+  const lost = stdout
+    .split('\n')
+    .filter((line) => line !== '' && !UNUSED.some((name) => line.includes(`RPC "${name}"`)))
+  expect({ lost, problem: stderr }).toEqual({ lost: [], problem: '' })
+  expect(status).toBe(stdout === '' ? 0 : FOUND_STATUS)
 })

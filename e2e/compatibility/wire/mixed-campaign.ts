@@ -1,11 +1,11 @@
 // Runs campaigns with mixed versions, as during an upgrade: a newer hub with older nodes, an older hub with newer
-// nodes, and a hub upgrade in the middle of a round.
+// nodes as after a rollback, and a hub upgrade in the middle of a round.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 
 import { type CampaignPlan, ModelState_Phase } from '#federation/wire/generated/tributary.ts'
 import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 
-import { FIRST_RELEASE, isBefore, PRESENT, type Release, WITH_PRIVACY } from '../release.ts'
+import { PRESENT, type Release } from '../release.ts'
 import { type NodeName, buildPlan } from '../testing/campaign.ts'
 import { describeRelease } from '../testing/describe-release.ts'
 import { Site } from '../testing/site.ts'
@@ -44,30 +44,17 @@ async function publishTo(sources: string, round: number): Promise<void> {
   await site.waitForAgent(version)
 }
 
-async function runWithOlderHub(release: Release, released: string): Promise<void> {
+async function runWithOlderHub(released: string): Promise<void> {
   await startCampaign(released, PRESENT)
   for (const node of MEMBERS) await site.startPod(PRESENT, node)
   await site.apply(plan(1))
   expect(await finishRound(1)).toBe(MEMBERS.length)
   const logged = await site.operator.readRounds(plan().uid, 0)
-  const planning = await site.operator.getPlanning(plan().uid)
-  const hasLog = !isBefore(release, WITH_PRIVACY)
-  expect(logged).toMatchObject(hasLog ? [{ round: 1, updates: MEMBERS.length }] : [])
-  expect(planning !== undefined).toBe(hasLog)
-
-  // The first release's hub does not support rollouts and would send a version to all nodes at once.
-  await site.applyModel({})
-  const outdated = { rolledOut: 'HubOutdated', progressing: 'HubOutdated', publishes: false }
-  const current = { progressing: 'RoundRunning', publishes: true }
-  expect(await site.decisions({})).toMatchObject(release === FIRST_RELEASE ? outdated : current)
-  await site.applyModel()
-  expect(await site.decisions()).toMatchObject({ progressing: 'RoundRunning', publishes: true })
+  expect(logged).toMatchObject([{ round: 1, updates: MEMBERS.length }])
   await publishTo(PRESENT, 1)
 
   await site.startHub(PRESENT)
-  expect(await site.operator.readRounds(plan().uid, 0)).toMatchObject(
-    hasLog ? logged : [{ round: 1, updates: MEMBERS.length, partialTotals: true }],
-  )
+  expect(await site.operator.readRounds(plan().uid, 0)).toMatchObject(logged)
 }
 
 async function upgradeMidRound(released: string): Promise<void> {
@@ -109,7 +96,7 @@ export function describeMixedCampaign(release: Release): void {
     })
 
     it('completes a round with an older hub and newer nodes', async () => {
-      await runWithOlderHub(release, released())
+      await runWithOlderHub(released())
     })
 
     it('continues when the hub is upgraded mid-round and the nodes are upgraded afterwards', async () => {

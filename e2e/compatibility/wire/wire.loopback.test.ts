@@ -1,4 +1,4 @@
-// Runs campaigns with the programs of the last release. The *.oracle.test.ts files cover the earlier ones.
+// Runs campaigns with the programs of the last release.
 import { LAST_RELEASE } from '../release.ts'
 import { describeMixedCampaign } from './mixed-campaign.ts'
 import { describeProtection } from './protection.ts'

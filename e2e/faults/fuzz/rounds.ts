@@ -1,5 +1,6 @@
 // Fuzz targets that run a round on a real hub. Node a is honest, and its update must be merged whatever the others send.
 import { ok } from 'node:assert'
+import { RELEASE } from '#federation/releases.ts'
 import { CAMPAIGN, campaignPlan, containerTraining, tierNode } from '#federation/coordinator/testing/plans.ts'
 import {
   adaptiveClipping,
@@ -75,7 +76,7 @@ function script<Message extends object>(
 function createPods(hub: FuzzedHub, mutator: Mutator, protection?: string) {
   const hello = {
     campaign: CAMPAIGN,
-    softwareVersion: 'test',
+    softwareVersion: RELEASE,
     round: 0,
     kept: KEPT,
     left: { tier: 'west', epoch: 1 },
@@ -176,7 +177,7 @@ export async function fuzzEdgeController(hub: FuzzedHub, mutator: Mutator): Prom
   const hello = {
     campaign: CAMPAIGN,
     tier: 'east',
-    softwareVersion: 'test',
+    softwareVersion: RELEASE,
     address: 'east.invalid:7443',
     certificate: test.authority,
     supportsTrainers: true,

@@ -1,16 +1,13 @@
 /* Fake operator that sends plans, polls the campaign and reads merged parameters. Retries while the hub is down. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { call, createClients, http, type Endpoint } from '#hub/testing/clients.ts'
+import { createClients, http, type Endpoint } from '#hub/testing/clients.ts'
+import { applyCampaign, applyModel, getCampaign } from '#hub/testing/control.ts'
 import { operatorToken, podToken } from '#hub/testing/fakes.ts'
 import { modelPlan } from '#hub/testing/scenario.ts'
 import { campaignPlan } from '#federation/coordinator/testing/plans.ts'
 import {
   RoundState_Phase,
-  type CampaignPlan,
-  type CampaignReference,
   type CampaignState,
-  type ModelPlan,
-  type ModelState,
   type RoundState,
   type TierNode,
 } from '#federation/wire/generated/tributary.ts'
@@ -59,17 +56,15 @@ export class FakeOperator {
       tiers: [...zones],
     })
     await this.#withRetry(async ({ control }) => {
-      await call<ModelPlan, ModelState>(control.applyModel.bind(control), modelPlan(), operatorToken)
-      await call<CampaignPlan, CampaignState>(control.applyCampaign.bind(control), plan, operatorToken)
+      await applyModel(control, modelPlan(), operatorToken)
+      await applyCampaign(control, plan, operatorToken)
     })
     await this.waitForState(({ current }) => current?.round === round)
   }
 
   async state(): Promise<CampaignState> {
     const request = { uid: this.#campaign }
-    return this.#withRetry(({ control }) =>
-      call<CampaignReference, CampaignState>(control.getCampaign.bind(control), request, operatorToken),
-    )
+    return this.#withRetry(({ control }) => getCampaign(control, request, operatorToken))
   }
 
   async waitForState(reached: (state: CampaignState) => boolean): Promise<CampaignState> {

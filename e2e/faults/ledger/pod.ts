@@ -3,6 +3,7 @@
  */
 import { mkdir } from 'node:fs/promises'
 import { pino } from 'pino'
+import { RELEASE } from '#federation/releases.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import type { Work } from '#edge-agent/trainer/participant/assignments.ts'
 import { JsonFile } from '#util/json-file.ts'
@@ -75,7 +76,7 @@ export async function runPod(options: PodOptions): Promise<void> {
   const listener = {
     hello: () => {
       const round = participant.trainingRound ?? newest
-      return { campaign: CAMPAIGN, softwareVersion: 'test', round }
+      return { campaign: CAMPAIGN, softwareVersion: RELEASE, round }
     },
     attachStream: participant.attachStream.bind(participant),
     receive: participant.receive.bind(participant),

@@ -1,19 +1,17 @@
 /* Submits models one at a time to an in-process hub that uses the real compiler. A campaign runs meanwhile. */
 import { createReadStream } from 'node:fs'
 import { join } from 'node:path'
+import { call } from '#hub/testing/clients.ts'
 import { CAMPAIGN, campaignPlan } from '#federation/coordinator/testing/plans.ts'
 import {
-  type CampaignPlan,
-  type CampaignReference,
   type CampaignState,
-  type ModelPlan,
-  type ModelReference,
   type ModelState,
   ModelState_Phase,
   RoundState_Phase,
 } from '#federation/wire/generated/tributary.ts'
 import { type ModelCompilerOptions } from '#hub/compiler/compiler.ts'
-import { call, patch, type TestParticipant } from '#hub/testing/clients.ts'
+import { patch, type TestParticipant } from '#hub/testing/clients.ts'
+import { applyCampaign, applyModel, getCampaign, getModel } from '#hub/testing/control.ts'
 import { operatorToken, podToken } from '#hub/testing/fakes.ts'
 import { modelPlan, Scenario, until } from '#hub/testing/scenario.ts'
 import { startTestCompiler } from '#hub/testing/compiler.ts'
@@ -61,33 +59,24 @@ type Outcome = Pick<CompileResult, 'outcome' | 'message'>
 async function tryModel({ clients }: Scenario, name: string, index: number): Promise<Outcome> {
   const { control } = clients
   const uid = `e1000000-0000-4000-8000-${String(index).padStart(12, '0')}`
-  const callHub = async <Request, Answer>(
-    method: Parameters<typeof call<Request, Answer>>[0],
-    request: Request,
-  ): Promise<Answer> => call<Request, Answer>(method, request, operatorToken)
   const storageUri = `configmap://model/${name}.onnx`
-  await callHub<ModelPlan, ModelState>(
-    control.applyModel.bind(control),
-    modelPlan({ uid, name, storageUri, servingNodes: [] }),
-  )
-  const model = async (): Promise<ModelState> =>
-    callHub<ModelReference, ModelState>(control.getModel.bind(control), { uid })
+  await applyModel(control, modelPlan({ uid, name, storageUri, servingNodes: [] }), operatorToken)
+  const model = async (): Promise<ModelState> => getModel(control, { uid }, operatorToken)
   const isDecided = ({ phase }: ModelState): boolean =>
     phase === ModelState_Phase.READY || phase === ModelState_Phase.REFUSED
   await until(async () => isDecided(await model()))
   const { phase, message } = await model()
   if (phase === ModelState_Phase.REFUSED) return { outcome: 'refused', message }
   const plan = campaignPlan({ uid, name, modelUid: uid, round: undefined })
-  await callHub<CampaignPlan, CampaignState>(control.applyCampaign.bind(control), plan)
-  const campaign = async (): Promise<CampaignState> =>
-    callHub<CampaignReference, CampaignState>(control.getCampaign.bind(control), { uid })
+  await applyCampaign(control, plan, operatorToken)
+  const campaign = async (): Promise<CampaignState> => getCampaign(control, { uid }, operatorToken)
   await until(async () => {
     const { baseVersion, failureReason } = await campaign()
     return baseVersion > 0 || failureReason !== ''
   })
   const { failureReason, failureMessage } = await campaign()
-  await callHub(control.deleteCampaign.bind(control), { uid })
-  await callHub(control.deleteModel.bind(control), { uid })
+  await call(control.deleteCampaign.bind(control), { uid }, operatorToken)
+  await call(control.deleteModel.bind(control), { uid }, operatorToken)
   return { outcome: failureReason === '' ? 'trains' : 'refused', message: failureMessage }
 }
 

@@ -8,15 +8,11 @@ import { NOISE_KEY_FILE } from '#federation/coordinator/merging/noise-key.ts'
 import { CAMPAIGN, campaignPlan } from '#federation/coordinator/testing/plans.ts'
 import {
   RoundState_Phase as Phase,
-  type CampaignPlan,
-  type CampaignReference,
-  type CampaignState,
   type ControlClient,
-  type ModelPlan,
-  type ModelState,
   type RoundState,
 } from '#federation/wire/generated/tributary.ts'
-import { call, createClients, patch, sha256 } from '#hub/testing/clients.ts'
+import { createClients, patch, sha256 } from '#hub/testing/clients.ts'
+import { applyCampaign, applyModel, getCampaign } from '#hub/testing/control.ts'
 import { operatorToken, podToken, tinyModel } from '#hub/testing/fakes.ts'
 import { KillableHub } from '#hub/testing/killable-hub.ts'
 import { modelPlan, until } from '#hub/testing/scenario.ts'
@@ -119,8 +115,8 @@ class NoiseRun {
       evaluationDeadlineSeconds: 1,
     })
     await this.#control(async (control) => {
-      await call<ModelPlan, ModelState>(control.applyModel.bind(control), modelPlan(), operatorToken)
-      await call<CampaignPlan, CampaignState>(control.applyCampaign.bind(control), plan, operatorToken)
+      await applyModel(control, modelPlan(), operatorToken)
+      await applyCampaign(control, plan, operatorToken)
     })
     await until(async () => (await this.#readRound())?.round === round)
   }
@@ -178,9 +174,7 @@ class NoiseRun {
 
   async #readRound(): Promise<RoundState | undefined> {
     const request = { uid: CAMPAIGN }
-    const { current } = await this.#control((control) =>
-      call<CampaignReference, CampaignState>(control.getCampaign.bind(control), request, operatorToken),
-    )
+    const { current } = await this.#control((control) => getCampaign(control, request, operatorToken))
     return current
   }
 

@@ -90,7 +90,7 @@ export class FaultyHubClient implements HubClient {
     return this.#call('publishVersion', detail, () => this.#options.hub.publishVersion(request))
   }
 
-  getPlanning(): Promise<PlanningState | undefined> {
+  getPlanning(): Promise<PlanningState> {
     return this.#call('getPlanning', '', () => this.#options.hub.getPlanning())
   }
 
@@ -98,7 +98,7 @@ export class FaultyHubClient implements HubClient {
     return this.#call('applyTwinPlan', '', () => this.#options.hub.applyTwinPlan())
   }
 
-  readCollection(request: CollectionRequest): Promise<CollectionState | undefined> {
+  readCollection(request: CollectionRequest): Promise<CollectionState> {
     return this.#call('readCollection', '', () => this.#options.hub.readCollection(request))
   }
 

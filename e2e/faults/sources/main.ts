@@ -6,16 +6,11 @@ import { Readable } from 'node:stream'
 import { setTimeout } from 'node:timers/promises'
 import { report, row } from '#build/report/rows.ts'
 import { createFetch, type Fetch } from '#federation/storage/http/client.ts'
-import {
-  type ModelPlan,
-  type ModelReference,
-  type ModelState,
-  ModelState_Phase,
-} from '#federation/wire/generated/tributary.ts'
+import { type ModelState, ModelState_Phase } from '#federation/wire/generated/tributary.ts'
 import { startModelCompiler } from '#hub/compiler/compiler.ts'
 import { DownloadDirectory } from '#hub/models/download-directory.ts'
 import { createRemoteSource } from '#hub/models/remote-source.ts'
-import { call } from '#hub/testing/clients.ts'
+import { applyModel, getModel } from '#hub/testing/control.ts'
 import { operatorToken } from '#hub/testing/fakes.ts'
 import { modelPlan, Scenario } from '#hub/testing/scenario.ts'
 
@@ -46,18 +41,14 @@ const breakingFetch: Fetch = async (url, request) => {
 async function admit({ clients: { control } }: Scenario): Promise<ModelState> {
   const plan = modelPlan({ storageUri: STORAGE_URI, servingNodes: [] })
   const deadline = AbortSignal.timeout(TIMEOUT_MS)
-  let state = await call<ModelPlan, ModelState>(control.applyModel.bind(control), plan, operatorToken)
+  let state = await applyModel(control, plan, operatorToken)
   while (
     state.phase !== ModelState_Phase.READY &&
     state.phase !== ModelState_Phase.REFUSED &&
     !deadline.aborted
   ) {
     await setTimeout(POLL_MS)
-    state = await call<ModelReference, ModelState>(
-      control.getModel.bind(control),
-      { uid: plan.uid },
-      operatorToken,
-    )
+    state = await getModel(control, { uid: plan.uid }, operatorToken)
   }
   return state
 }

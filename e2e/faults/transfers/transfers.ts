@@ -11,7 +11,8 @@ import { HubHttp } from '#federation/wire/transfer/http.ts'
 import { type Direction, Link, type LinkOptions } from '#federation/wire/testing/link.ts'
 import { uploadUpdate } from '#federation/wire/transfer/upload.ts'
 import type { BlobReference } from '#federation/wire/blob-files.ts'
-import { call, createClients } from '#hub/testing/clients.ts'
+import { createClients } from '#hub/testing/clients.ts'
+import { applyCampaign, applyModel, getCampaign } from '#hub/testing/control.ts'
 import { operatorToken, podToken, tinyModel } from '#hub/testing/fakes.ts'
 import { KillableHub } from '#hub/testing/killable-hub.ts'
 import { modelPlan, until } from '#hub/testing/scenario.ts'
@@ -157,11 +158,10 @@ async function openRound(hub: KillableHub): Promise<void> {
   const { round: planned } = campaignPlan()
   if (!planned) throw new Error('the test plan has no round')
   const round = { ...planned, deadlineSeconds: 3600 }
-  await call(control.applyModel.bind(control) as never, modelPlan(), operatorToken)
-  await call(control.applyCampaign.bind(control) as never, campaignPlan({ round }), operatorToken)
+  await applyModel(control, modelPlan(), operatorToken)
+  await applyCampaign(control, campaignPlan({ round }), operatorToken)
   await until(async () => {
-    const get = control.getCampaign.bind(control) as never
-    const state: CampaignState = await call(get, { uid: CAMPAIGN }, operatorToken)
+    const state: CampaignState = await getCampaign(control, { uid: CAMPAIGN }, operatorToken)
     return state.current?.round === 1
   })
   clients.close()

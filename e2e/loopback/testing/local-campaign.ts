@@ -12,6 +12,7 @@ import { AcceleratedClock } from '#edge-agent/testing/accelerated-clock.ts'
 import { roundSeed } from '#edge-agent/trainer/participant/seed.ts'
 import type { ModelFiles, Trainer } from '#edge-agent/trainer/jobs.ts'
 import { runTraining, type TrainOptions } from '#edge-agent/trainer/trainer.ts'
+import { RELEASE } from '#federation/releases.ts'
 import type { StrategyConfigurationInput } from '#federation/aggregation/configuration.ts'
 import { getMasking } from '#federation/privacy/settings.ts'
 import { resolveEntry } from '#util/process/testing/bundles.ts'
@@ -31,7 +32,6 @@ import {
   type CampaignState,
   HoldoutSplit,
   LateUpdates,
-  type ModelReference,
   type ModelState,
   ModelState_Phase,
   RoundState_Phase,
@@ -42,6 +42,7 @@ import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { startModelCompiler } from '#hub/compiler/compiler.ts'
 import { call, createClients } from '#hub/testing/clients.ts'
+import { applyCampaign, applyModel, getCampaign, getModel } from '#hub/testing/control.ts'
 import { operatorToken, podToken } from '#hub/testing/fakes.ts'
 import type { HubOptions } from '#hub/options.ts'
 import { MODEL_URI, type TestHub, startTestHub } from '#hub/testing/harness.ts'
@@ -192,7 +193,7 @@ export class LocalCampaign {
       operatorKey: this.#identities?.operatorKey,
       threadEntry: ENTRY,
       shardEntry: ENTRY,
-      softwareVersion: 'test',
+      softwareVersion: RELEASE,
       log: this.log.child({ node }),
       random: Math.random,
       now: () => this.clock.now(),
@@ -250,7 +251,7 @@ export class LocalCampaign {
   }
 
   async apply(plan: CampaignPlan): Promise<CampaignState> {
-    return await call(this.clients.control.applyCampaign.bind(this.clients.control), plan, operatorToken)
+    return await applyCampaign(this.clients.control, plan, operatorToken)
   }
 
   async delete(): Promise<void> {
@@ -262,13 +263,11 @@ export class LocalCampaign {
   }
 
   async state(): Promise<CampaignState> {
-    const get = this.clients.control.getCampaign.bind(this.clients.control)
-    return await call(get, { uid: CAMPAIGN }, operatorToken)
+    return await getCampaign(this.clients.control, { uid: CAMPAIGN }, operatorToken)
   }
 
   async model(): Promise<ModelState> {
-    const get = this.clients.control.getModel.bind(this.clients.control)
-    return await call<ModelReference, ModelState>(get, { uid: MODEL }, operatorToken)
+    return await getModel(this.clients.control, { uid: MODEL }, operatorToken)
   }
 
   async compileReference(): Promise<CompiledModel> {
@@ -312,7 +311,7 @@ export class LocalCampaign {
     const columns = ['first', 'second', 'third', 'fourth'].map((name) => ({ name }))
     const data = this.settings.trees ? JSON.stringify({ columns }) : ''
     const applied = { ...plan, servingNodes: ['edge-a'], data }
-    await call(this.clients.control.applyModel.bind(this.clients.control), applied, operatorToken)
+    await applyModel(this.clients.control, applied, operatorToken)
     await expect.poll(async () => (await this.model()).phase).toBe(ModelState_Phase.READY)
   }
 }

@@ -7,6 +7,7 @@ import { pino } from 'pino'
 import { ensureIdentityKey } from '#edge-agent/state-dir/identity.ts'
 import type { Trainer, ModelFiles } from '#edge-agent/trainer/jobs.ts'
 import { runTraining } from '#edge-agent/trainer/trainer.ts'
+import { RELEASE } from '#federation/releases.ts'
 import { CAMPAIGN } from '#federation/coordinator/testing/plans.ts'
 import { type PlainUpdate, TestOperator } from '#federation/privacy/masking/testing/members.ts'
 import type { Protection } from '#federation/privacy/settings.ts'
@@ -57,7 +58,7 @@ export async function runSyntheticPod({ folder, train, ...options }: SyntheticPo
     dataset: '',
     dataFolder: folder,
     threadEntry: new URL(import.meta.url),
-    softwareVersion: 'test',
+    softwareVersion: RELEASE,
     log: pino({ level: process.env['EDGE_TEST_LOG'] ?? 'silent' }, process.stderr).child({
       node: options.node,
     }),

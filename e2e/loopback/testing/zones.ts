@@ -8,6 +8,7 @@ import { expect } from 'vitest'
 import { type EdgeProcess, startEdgeProcess } from '#edge-agent/testing/edge-process.ts'
 import { runAggregation } from '#edge-agent/aggregator/aggregator.ts'
 import { loadKernels } from '#kernels/native-kernels.ts'
+import { RELEASE } from '#federation/releases.ts'
 import { createKeyReviewer } from '#federation/coordinator/server/token-keys.ts'
 import { type TestIssuer, testIssuer } from '#federation/coordinator/testing/issuer.ts'
 import { tierNode } from '#federation/coordinator/testing/plans.ts'
@@ -61,7 +62,7 @@ export class Zone {
       host: '127.0.0.1',
       port: 0,
       stateFolder: this.folder,
-      softwareVersion: 'test',
+      softwareVersion: RELEASE,
       kernels: loadKernels().kernels,
       log: campaign.log,
       clock: { now: () => Date.now() + this.clockAheadMs },

@@ -1,7 +1,8 @@
 // The requests that a client repeats or gets wrong. cli/cluster tests the ordinary ones, through an API server.
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { createHubClient } from '#federation/wire/channel.ts'
-import { ControlClient, ModelPlan } from '#federation/wire/generated/tributary.ts'
+import { applyModel } from '#hub/testing/control.ts'
+import { createClients } from '#hub/testing/clients.ts'
+import { ModelPlan } from '#federation/wire/generated/tributary.ts'
 import { PushState, VersionPage } from '#federation/wire/subresources.ts'
 import { computeDigest } from '#util/digest.ts'
 import { createSubresourceClient } from '#operator/hub-client/subresource-client.ts'
@@ -41,10 +42,10 @@ const list = async (query: object = {}): Promise<VersionPage> =>
 
 beforeEach(async () => {
   test = await startTestHub()
-  const control = createHubClient(ControlClient, endpoint(operatorToken))
+  const clients = createClients({ port: test.hub.port, authority: test.authority })
   const plan = ModelPlan.fromPartial({ uid: 'uid', namespace: 'plant', name: 'tiny', storageUri: MODEL_URI })
-  await new Promise((resolve) => control.applyModel(plan, resolve))
-  control.close()
+  await applyModel(clients.control, plan, operatorToken)
+  clients.close()
   await expect.poll(async () => (await list()).items).toHaveLength(1)
 })
 afterEach(() => test.close())

@@ -2,6 +2,7 @@
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { RELEASE } from '#federation/releases.ts'
 import { CAMPAIGN, campaignPlan } from '#federation/coordinator/testing/plans.ts'
 import {
   LateUpdates,
@@ -15,7 +16,7 @@ import type { Observation } from '#operator/federated-round/types.ts'
 import { aFleet, nameNodes } from '#operator/testing/planning.ts'
 import { floats, patch, type TestParticipant } from '../../testing/clients.ts'
 import { podToken } from '../../testing/fakes.ts'
-import { readPlanning } from '../../testing/planning.ts'
+import { readPlanning } from '../../testing/control.ts'
 import { Scenario, until } from '../../testing/scenario.ts'
 
 const NODES = ['a', 'b', 'c']
@@ -247,7 +248,7 @@ it("remembers each node's bytes and power after its campaign is gone, and sends 
   await deliver('a', 3600)
   const power = { onMains: false, chargePercent: 35 }
   const { version } = await readPlanning(scenario.clients.control, CAMPAIGN)
-  scenario.follow('b').stream.write({ softwareVersion: 'test', models: [], power })
+  scenario.follow('b').stream.write({ softwareVersion: RELEASE, models: [], power })
   // Reading another campaign leaves this one's version alone.
   await until(
     async () => (await readPlanning(scenario.clients.control, 'other')).planning?.nodes.length === 2,

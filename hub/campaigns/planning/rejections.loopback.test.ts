@@ -8,7 +8,7 @@ import { call, floats, http, patch, sha256, uploadHeaders, type TestUpdate } fro
 import { TestEdgeController } from '../../testing/edge-controller.ts'
 import { operatorToken, podToken } from '../../testing/fakes.ts'
 import { MaskedMember } from '../../testing/masked-member.ts'
-import { readPlanning } from '../../testing/planning.ts'
+import { readPlanning } from '../../testing/control.ts'
 import { Scenario } from '../../testing/scenario.ts'
 
 const ROUND = { ...campaignPlan().round!, minimumUpdates: 1 }

@@ -1,8 +1,7 @@
 // Combines the evaluators' scores of a round, and their scores of the base version on the same samples.
-import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
-import { getEvaluators, isOutdatedEvaluator } from '#federation/coordinator/campaign/awaited-scores.ts'
+import { checkEvaluatorRelease, getEvaluators } from '#federation/coordinator/campaign/awaited-scores.ts'
 import type { ParticipationRecord } from '#federation/coordinator/store/results.ts'
 import type { ScoreFiles, ScoreRecord } from '#federation/coordinator/store/scores.ts'
 import { findNewestResults } from '#federation/coordinator/summary/finished-rounds.ts'
@@ -102,9 +101,8 @@ function explainRound(campaign: Campaign, round: Round, node: string): Cause | u
 
 /** A trainer that hangs on the base version never gets to the round. */
 function explainSilence(campaign: Campaign, round: Round, node: string): Cause {
-  if (isOutdatedEvaluator(campaign, node)) return CAPABILITIES.evaluators.pod.failure
   const { failure } = campaign.baseScores.records.get(node) ?? {}
-  return failure?.round === round.number ? failure : NO_SCORE
+  return checkEvaluatorRelease(campaign, node) ?? (failure?.round === round.number ? failure : NO_SCORE)
 }
 
 function explainBase({ start, baseScores }: Campaign, node: string): Cause | undefined {

@@ -87,11 +87,11 @@ describe('a Statistics task', () => {
   it('reports a pod of an older release and finishes without it', async () => {
     await scenario.applyCampaign({ ...STATISTICS, round: { ...round!, minimumUpdates: 1 } })
     const old = new TestParticipant(scenario.clients.participation, podToken('b'), CAMPAIGN, {
-      runsTasks: undefined,
+      softwareVersion: '0.5.0',
     })
     await sendCounts('a', 30, 1)
     const { participants } = await scenario.waitForPhase(RoundState_Phase.DONE)
-    expect(participants[1]?.failureReason).toBe('TaskNotSupported')
+    expect(participants[1]?.failureReason).toBe('ReleaseTooOld')
     expect(old.assignments.map(({ kind }) => kind?.$case)).not.toContain('statistics')
   })
 

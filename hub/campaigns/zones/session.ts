@@ -2,16 +2,14 @@
 // reports. The hub sends the controller's assignment immediately, and again on every change.
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import { X509Certificate } from 'node:crypto'
-import { getPlanType } from '#federation/campaign-types.ts'
 import type {
   AggregatorHello,
   AggregatorMessage,
   TierAssignment,
   TokenKeys,
 } from '#federation/wire/generated/tributary.ts'
-import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
+import { checkRelease, type ReleaseProblem } from '#federation/releases.ts'
 import { hasControllers } from '#federation/coordinator/plan/plan.ts'
-import { getGuarantee, isProtected } from '#federation/coordinator/plan/protection.ts'
 import { requireController } from '#federation/coordinator/campaign/authorization.ts'
 import type { Campaign, CampaignsByUid } from '#federation/coordinator/campaign/campaign.ts'
 import { zoneKey } from '#federation/coordinator/campaign/observers.ts'
@@ -56,8 +54,9 @@ const MAX_CERTIFICATE_LENGTH = 16 * 1024
 export class ControllerSession implements Listener<AggregatorMessage> {
   readonly #parts: SessionParts
   readonly #name: string
-  /** The controller cannot run this campaign, so it gets no plan. */
-  readonly #isOutdated: boolean
+  readonly #release: string
+  /** Set if the controller was too old for the campaign when it connected. It then gets no plan. */
+  readonly #outdated: ReleaseProblem | undefined
   readonly #getSilentMs: () => number
   #stopObserving: () => void = () => undefined
   #keys: TokenKeys | undefined
@@ -74,7 +73,8 @@ export class ControllerSession implements Listener<AggregatorMessage> {
     await campaign.locked(async () => {
       const zone = requireController(identity, campaign, hello.tier)
       const connection = { session, sinceMs: parts.context.clock.now() }
-      if (session.#isOutdated) campaign.presence.controllers.connectOutdated(zone, connection)
+      if (session.#outdated)
+        campaign.presence.controllers.connectOutdated(zone, connection, session.#outdated)
       else await campaign.presence.controllers.connect(zone, endpoint, connection)
     })
     session.#begin()
@@ -85,17 +85,12 @@ export class ControllerSession implements Listener<AggregatorMessage> {
     this.#parts = parts
     this.#name = hello.tier
     this.#getSilentMs = watchSilence(parts.call)
-    const { plan } = parts.campaign
-    const guarantee = getGuarantee(plan)
-    const { capability } = getPlanType(plan)
-    const ofType = capability && CAPABILITIES[capability]
-    const needed = [
-      ofType && 'controller' in ofType && ofType,
-      isProtected(plan) && CAPABILITIES.protection,
-      guarantee?.type === 'Rows' && guarantee.independentRows && CAPABILITIES.independentRows,
-      guarantee?.type === 'Rows' && guarantee.samplingRate !== undefined && CAPABILITIES.samplingRate,
-    ]
-    this.#isOutdated = needed.some((row) => row && !row.controller.has(hello))
+    this.#release = hello.softwareVersion
+    this.#outdated = this.#checkRelease()
+  }
+
+  #checkRelease(): ReleaseProblem | undefined {
+    return checkRelease('edge controller', this.#release, this.#parts.campaign.plan.need)
   }
 
   async receive({ kind }: AggregatorMessage): Promise<void> {
@@ -181,7 +176,10 @@ export class ControllerSession implements Listener<AggregatorMessage> {
         throw new RequestError('unavailable', 'CampaignGone', 'the campaign or the hub is shutting down')
       }
       const zone = this.#requireZone()
-      if (this.#isOutdated) return
+      // The controller reconnects, and its new session applies the change.
+      if (this.#checkRelease()?.message !== this.#outdated?.message)
+        throw new RequestError('unavailable', 'NeedChanged', 'the campaign now needs another release')
+      if (this.#outdated) return
       const assignment = this.#buildAssignment(zone)
       const text = JSON.stringify(assignment)
       if (text === this.#sent) return

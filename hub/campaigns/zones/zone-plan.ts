@@ -1,10 +1,11 @@
 // Computes an edge controller's assignment, which contains everything needed to run the zone's rounds.
-import type {
-  CampaignStart,
-  MergedRound,
-  RoundBasis,
-  RoundPlan,
-  TierPlan,
+import {
+  type CampaignStart,
+  HoldoutSplit,
+  type MergedRound,
+  type RoundBasis,
+  type RoundPlan,
+  type TierPlan,
 } from '#federation/wire/generated/tributary.ts'
 import { toCompiledGraphs } from '#federation/wire/graphs.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
@@ -12,7 +13,6 @@ import { pickSumLength } from '#federation/coordinator/campaign/codec.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { getSettledRound } from '#federation/coordinator/placement.ts'
 import type { StartRecord } from '#federation/coordinator/store/records.ts'
-import { withReleasedSplit } from '#federation/coordinator/plan/plan.ts'
 import type { PlannedZone } from '#federation/coordinator/plan/zones.ts'
 import { getZoneMap } from '#federation/coordinator/plan/zone-map.ts'
 import { cutsOff, hasEnough } from './enough-updates.ts'
@@ -28,7 +28,11 @@ export function buildZonePlan(
   const round = findCollectingRound(campaign)
   const zoneRound = round && buildZoneRound(campaign, zone, { round, left })
   const participants = plan.participants.filter(({ node }) => members.has(node))
-  const training = { ...plan.training, local: withReleasedSplit(plan.training.local) }
+  const { local } = plan.training
+  // Edge controllers have stored a stratified split as RANDOM, and reject a change. The pod's data set selects the strata.
+  const holdoutSplit =
+    local.holdoutSplit === HoldoutSplit.STRATIFIED ? HoldoutSplit.RANDOM : local.holdoutSplit
+  const training = { ...plan.training, local: { ...local, holdoutSplit } }
   return {
     epoch: zone.epoch,
     plan: {

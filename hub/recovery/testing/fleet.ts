@@ -3,6 +3,8 @@ import { randomUUID } from 'node:crypto'
 import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { getModel } from '../../testing/control.ts'
+import { RELEASE } from '#federation/releases.ts'
 import { type ModelVersionManifest, verifyManifest } from '#federation/artifact/manifest.ts'
 import { CAMPAIGN, campaignPlan, MODEL } from '#federation/coordinator/testing/plans.ts'
 import { computeDigest } from '#util/digest.ts'
@@ -114,7 +116,7 @@ export class TestNode {
       }
     })
     const stored = this.canUpload ? { envelopes: this.stored.map(({ envelope }) => envelope) } : undefined
-    this.#stream?.write({ softwareVersion: 'test', models, stored })
+    this.#stream?.write({ softwareVersion: RELEASE, models, stored })
   }
 }
 
@@ -152,10 +154,10 @@ export class TestFleet {
   }
 
   async state(): Promise<ModelState> {
-    return this.control<ModelState>('getModel')
+    return getModel(this.scenario.clients.control, this, operatorToken)
   }
 
-  async control<Result>(method: 'getModel' | 'deleteModel' | 'orphanModel'): Promise<Result> {
+  async control<Result>(method: 'deleteModel' | 'orphanModel'): Promise<Result> {
     const { control } = this.scenario.clients
     return call<ModelReference, Result>(
       control[method].bind(control) as never,

@@ -1,4 +1,5 @@
 // Fake agents on six nodes for rollout tests against a real hub.
+import { RELEASE } from '#federation/releases.ts'
 import { verifyManifest } from '#federation/artifact/manifest.ts'
 import type { DesiredModel, ModelPlan } from '#federation/wire/generated/tributary.ts'
 import { agentToken } from '../../testing/fakes.ts'
@@ -56,6 +57,6 @@ export class Agent {
       failedVersion: refused,
     }
     const loaded = { namespace: 'city', name: 'traffic', version: this.version, digest: this.#digest }
-    this.#connection.stream.write({ softwareVersion: 'test', models: [{ ...loaded, ...failure, details }] })
+    this.#connection.stream.write({ softwareVersion: RELEASE, models: [{ ...loaded, ...failure, details }] })
   }
 }

@@ -26,7 +26,7 @@ export function explainNoStatistics(
 ): string {
   const explanations: Record<string, string | undefined> = {
     TooFewSamples: `fewer than ${minimumSamples} held-out samples, or labels of one output (lower survey.minSamples, or in training raise evaluation.holdoutFraction; repeats of a held reading count once, and a site may count people)`,
-    NotSupported: 'a training pod or edge controller of an older release',
+    NotSupported: 'a training pod that sent no statistics',
     NoPredictions: 'graphs that an older hub compiled (start a new campaign)',
     NotFinite: 'predictions that are not finite',
   }

@@ -1,7 +1,6 @@
 /* Embeds an EdgeModel's data settings in the ONNX file, as preprocessing nodes and as metadata for serving. */
 import { tryCall } from '#util/attempt.ts'
 import { withAnomalyScore } from './anomaly-score.ts'
-import { listNewerSettings } from './newer-settings.ts'
 import { withCategories } from './categories.ts'
 import { formatEntry } from './input-target.ts'
 import { listInputs, mergeInputs } from './inputs.ts'
@@ -36,6 +35,9 @@ export interface PlannedData extends Omit<DataDescription, 'anomaly' | keyof Pla
   readonly reconstruct?: boolean
 }
 
+/** These settings always detach a model's own loss, and so does a column with a `size`. */
+const DETACHING_SETTINGS = ['holds', 'image', 'audio', 'steps', 'labelScale', 'ignore', 'reconstruct']
+
 /**
  * Turns the user's file into version 1. Its own loss is detached only if the data settings require that: otherwise
  * clients may rely on all of its inputs and outputs. Returns the same array if `data` is ''.
@@ -43,7 +45,10 @@ export interface PlannedData extends Omit<DataDescription, 'anomaly' | keyof Pla
 export function prepareForServing(model: Uint8Array, data: string): Uint8Array {
   if (data === '') return model
   const planned = JSON.parse(data) as PlannedData
-  if (planned.holds !== undefined || listNewerSettings(planned).length > 0)
+  if (
+    DETACHING_SETTINGS.some((key) => key in planned) ||
+    planned.columns?.some(({ size }) => size !== undefined)
+  )
     return applyDataSettings(withDetachedLoss(model), data)
   try {
     return applyDataSettings(model, data)

@@ -21,7 +21,7 @@ import { createEntry, findEntry, isTooNew } from '#operator/privacy-budget/ledge
 import type { Budget } from '#operator/privacy-budget/types.ts'
 import type { ConditionState } from '#operator/runtime/conditions.ts'
 import type { FederatedRound } from '#operator/runtime/types.ts'
-import { getRevision } from '../hub-support.ts'
+import { getRevision } from '../revision.ts'
 import { isFresh } from '../rejections.ts'
 import type { Observation } from '../types.ts'
 import { countWanted, getWorkingRound, isPaid, syncWithHub } from './position.ts'

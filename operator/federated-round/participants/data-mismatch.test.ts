@@ -82,12 +82,12 @@ describe('findDataMismatch', () => {
 })
 
 describe('a campaign on files', () => {
-  function decideWith(dataset: FileDataset, model: Model, augmentation?: Augmentation, supportsTasks = true) {
+  function decideWith(dataset: FileDataset, model: Model, augmentation?: Augmentation) {
     const profile = aProfile()
     const observed = anObservation({
       campaign: aCampaign({ training: { ...training, ...(augmentation && { augmentation }) } }),
       profiles: [{ ...profile, spec: { ...profile.spec, datasets: [dataset] } }],
-      hub: aHubState({ known: false, supportsTasks }),
+      hub: aHubState({ known: false }),
     })
     const { actions, status } = decide({
       ...observed,
@@ -118,11 +118,6 @@ describe('a campaign on files', () => {
       reason: 'DataMismatch',
       message: expect.stringContaining(message) as string,
     })
-  })
-
-  it('waits for an outdated hub', () => {
-    const { getCondition } = decideWith(folder(), image(), { horizontalFlip: true }, false)
-    expect(getCondition('Progressing')?.reason).toBe('HubOutdated')
   })
 
   it('gives its pods a configuration that they accept', () => {

@@ -1,4 +1,5 @@
 // What a campaign makes of the answers of its sites. Pure.
+import { checkRelease, type ReleaseProblem } from '#federation/releases.ts'
 import { findSiteCampaign, listSites } from '#operator/runtime/sites.ts'
 import { type FederatedRound, type NodeView, type PodView, isReady } from '#operator/runtime/types.ts'
 import type { Certifier } from '../certificates/certifier.ts'
@@ -35,12 +36,19 @@ export function toSitePod(
   }
 }
 
-/** Returns why the node is not asked, if it is a site that has not accepted the campaign. */
+const checkSiteRelease = ({ site }: NodeView): ReleaseProblem | undefined =>
+  site?.release === undefined ? undefined : checkRelease('site', site.release)
+
+/** Returns why the node is not asked, if it is a site that is too old or has not accepted the campaign. */
 export function checkConsent(
   campaign: FederatedRound,
   node: NodeView,
-): { reason: 'SiteRefused' | 'AwaitingApproval'; message: string; untilMs?: number } | undefined {
+):
+  | { reason: 'SiteRefused' | 'AwaitingApproval' | 'ReleaseTooOld'; message: string; untilMs?: number }
+  | undefined {
   if (!node.site) return undefined
+  const tooOld = checkSiteRelease(node)
+  if (tooOld) return { ...tooOld, untilMs: Infinity }
   const { state = 'Offered', message = '' } = findSiteCampaign(node, campaign) ?? {}
   if (state === 'Accepted') return undefined
   if (state === 'Refused') return { reason: 'SiteRefused', message, untilMs: Infinity }
@@ -59,6 +67,6 @@ export function listReviews(observed: Observation): { name: string; untilMs: num
     const untilMs = (since ? Date.parse(since) : campaign.createdAt) + REVIEW_MS
     const isAwaited =
       state === 'Offered' && now < untilMs && isReady(node) && findPodCandidate(observed, node.name)
-    return isAwaited ? { name: node.name, untilMs } : []
+    return isAwaited && !checkSiteRelease(node) ? { name: node.name, untilMs } : []
   })
 }

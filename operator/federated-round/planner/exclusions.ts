@@ -8,7 +8,7 @@ import { getUsableNodes } from '../participants/pool.ts'
 import { findCompletion, findLastDoneRound, findOpenRound, listCarriedNodes } from '../progress.ts'
 import type { Observation } from '../types.ts'
 import { checkAllowance } from './allowance.ts'
-import { findFacts, listPlannedFields } from './facts.ts'
+import { findFacts, needsFacts } from './facts.ts'
 import { checkSpeed, type Slowness } from './node-time.ts'
 import { lacksSizes } from './round-cost.ts'
 import { findNextOpening } from './windows.ts'
@@ -22,6 +22,7 @@ export interface Exclusion extends Cause {
     | 'OutsideWindow'
     | 'TooManyRefusals'
     | 'AwaitingApproval'
+    | 'ReleaseTooOld'
     | 'SiteRefused'
   /** When it ends by itself: Infinity if never, undefined if unknown. */
   untilMs?: number
@@ -48,7 +49,7 @@ export const isPermanent = (exclusion: Exclusion | undefined): boolean => exclus
 /** Ignores the windows, which concern all nodes alike. */
 export const assessNodes = memoize((observed: Observation): Assessment => {
   const usable = getUsableNodes(observed)
-  if (listPlannedFields(observed).length === 0) return assessConsent(observed, usable)
+  if (!needsFacts(observed)) return assessConsent(observed, usable)
   const verdicts = usable.map((node) => judge(observed, node))
   const recalls = needsSlowNodes(observed, verdicts)
   const groups = { eligible: [] as Candidate[], recalled: [] as Candidate[], slow: [] as Candidate[] }

@@ -3,13 +3,13 @@ import type { NodeFacts } from '#federation/wire/generated/tributary.ts'
 import { memoize } from '#util/memoize.ts'
 import type { Observation } from '../types.ts'
 
-/** A campaign without these fields neither reads the facts nor needs a hub that has them. */
-export function listPlannedFields({ campaign: { spec }, profiles }: Observation): string[] {
-  const fields = (['selection', 'overProvision', 'minCharge', 'maxRefusals'] as const)
-    .filter((field) => spec.participants[field] !== undefined)
-    .map((field) => `spec.participants.${field}`)
-  const isMetered = spec.modelRef && profiles.some((profile) => profile.spec.link?.bytesPerDay !== undefined)
-  return isMetered ? [...fields, "DeviceProfile's spec.link.bytesPerDay"] : fields
+/** Whether the campaign has a field that needs the facts. */
+export function needsFacts({ campaign: { spec }, profiles }: Observation): boolean {
+  const { selection, overProvision, minCharge, maxRefusals } = spec.participants
+  if ((selection ?? overProvision ?? minCharge ?? maxRefusals) !== undefined) return true
+  return (
+    spec.modelRef !== undefined && profiles.some((profile) => profile.spec.link?.bytesPerDay !== undefined)
+  )
 }
 
 const indexByNode = memoize(

@@ -99,16 +99,6 @@ describe('a random draw', () => {
   })
 })
 
-it.each<FleetOptions>([
-  { participants: RANDOM },
-  { participants: { minCharge: '40%' } },
-  { participants: { perRound: 2, overProvision: 1.5 } },
-  { links: { a: { bandwidth: '1M', bytesPerDay: '1G' } } },
-])('waits for a hub that would ignore %j', (options) => {
-  const { status, actions } = plan(options, { planning: undefined })
-  expect([status.conditions?.[0]?.reason, actions]).toEqual(['HubOutdated', []])
-})
-
 describe('a slow node', () => {
   const measured = (node: string, seconds: number[], askedRound = 5) =>
     someFacts(node, { seconds, askedRound })

@@ -11,7 +11,7 @@ const LAST = { round: 4, reason: 'UpdateRefused', message: 'value 1 is not a fin
 function observe(counts: Record<string, number>, participants: object, changes: Partial<Observation> = {}) {
   const nodes = Object.entries(counts).map(([node, count]) => ({ node, count, ...LAST }))
   const facts = nodes.map((rejections) => someFacts(rejections.node, undefined, { rejections }))
-  const hub = aHubState({ known: true, supportsTasks: true, rejections: { nodes } })
+  const hub = aHubState({ known: true, rejections: { nodes } })
   return aFleet({ facts, participants }, { hub, ...changes })
 }
 
@@ -52,11 +52,6 @@ describe('maxRefusals', () => {
     const now = observed.now + 1000 * observed.campaign.spec.startDeadlineSeconds
     const later = run({ ...observed, now, campaign: { ...observed.campaign, status } })
     expect(later.getCondition('Failed')).toMatchObject({ status: 'True', reason: 'StartDeadlineExceeded' })
-  })
-
-  it('waits for a hub that counts rejections', () => {
-    const { asked, getCondition } = run(observe({}, { maxRefusals: 3 }, { planning: undefined }))
-    expect([asked, getCondition('Progressing')?.reason]).toEqual([undefined, 'HubOutdated'])
   })
 })
 

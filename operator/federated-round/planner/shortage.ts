@@ -31,6 +31,7 @@ const PERMANENT_SHORTAGES = {
   DataAllowanceUsed: 'DataAllowanceTooSmall',
   TooManyRefusals: 'TooManyRefusals',
   SiteRefused: 'SiteRefused',
+  ReleaseTooOld: 'ReleaseTooOld',
 } as const
 
 /** Checks whether enough nodes can train. Nodes in `kept` always count toward the quorum. */

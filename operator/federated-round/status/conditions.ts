@@ -19,7 +19,7 @@ import { findProfileError } from '../participants/profile-errors.ts'
 import { countNodes } from '../planner/shortage.ts'
 import { listCarriedNodes } from '../progress.ts'
 import { assessNodes } from '../planner/exclusions.ts'
-import { listPlannedFields } from '../planner/facts.ts'
+import { needsFacts } from '../planner/facts.ts'
 
 export function buildConditions(
   observed: Observation,
@@ -85,12 +85,6 @@ function evaluateProgressing(observed: Observation, situation: Situation): Condi
         status: 'True',
         reason: 'RoundRunning',
         message: `round ${situation.publishedRound} is being published${formatBlocker(situation.round)}`,
-      }
-    case 'hubOutdated':
-      return {
-        status: 'False',
-        reason: 'HubOutdated',
-        message: situation.message,
       }
     case 'planning':
       return toState('True', describePlan(situation.plan, observed.hub))
@@ -182,8 +176,7 @@ function evaluateParticipants(observed: Observation, situation: Situation): Cond
   }
   const profileError = findProfileError(observed)
   if (profileError) return { status: 'False', ...profileError }
-  if (situation.kind === 'hubUnreachable' && listPlannedFields(observed).length > 0)
-    return hubUnreachable(situation.message)
+  if (situation.kind === 'hubUnreachable' && needsFacts(observed)) return hubUnreachable(situation.message)
   const { shortage, message } = countNodes(observed, listWorkingNodes(observed, situation))
   return shortage
     ? toState('False', withFirstIssue(observed, shortage))

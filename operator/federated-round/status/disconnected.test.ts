@@ -18,7 +18,7 @@ interface Case {
 
 function getStatus({ phase = Phase.COLLECTING, spec, report, now = T0 }: Case) {
   const disconnected = { nodes: ['c'], count: 1, untilUnixMs: UNTIL_MS, areNeeded: false, ...report }
-  const hub = aHubState({ current: aRoundState({ phase }), disconnected, supportsOfflineSeconds: true })
+  const hub = aHubState({ current: aRoundState({ phase }), disconnected })
   return decide(anObservation({ campaign: aCampaign(spec), hub, now })).status
 }
 

@@ -9,7 +9,7 @@ import type { Observation } from '../types.ts'
 
 const TYPE = 'SpecApplied'
 
-/** Whether the pod's settings were edited after its creation. False for pods of 0.5.0 and older, which have no hash. */
+/** Whether the pod's settings were edited after its creation. False for a pod without a hash, such as a site's. */
 const lacksEdit = ({ deleting, settingsHash }: PodView, wanted: string): boolean =>
   !deleting && (settingsHash ?? wanted) !== wanted
 

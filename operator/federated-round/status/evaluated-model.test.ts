@@ -17,7 +17,7 @@ it.each([
     anObservation({
       campaign: aCampaign(spec),
       model: { uid: 'uid-model', admitted: 'Yes', message: '', agents },
-      hub: aHubState({ supportsTasks: true, baseVersion: 2, current }),
+      hub: aHubState({ baseVersion: 2, current }),
     }),
   )
   const condition = status?.conditions?.find(({ type }) => type === 'PersonalizationServed')

@@ -8,7 +8,7 @@ import { getSpecMasking, resolveProtection, toMechanism } from '#federation/priv
 import { getUnit } from '#federation/privacy/unit.ts'
 import type { GroupState, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
-import { getRevision } from '../hub-support.ts'
+import { getRevision } from '../revision.ts'
 import { getPool } from '../participants/pool.ts'
 import { findSettingsConflict } from '../privacy-conflicts.ts'
 import { checkChangingGroups, checkNoise } from '../privacy-warnings.ts'
@@ -19,7 +19,7 @@ import type { Observation } from '../types.ts'
 export function buildPrivacyStatus(observed: Observation): { privacy?: PrivacyStatus } {
   const { campaign, hub } = observed
   const masking = getSpecMasking(campaign.spec)
-  if (!(campaign.spec.privacy ?? masking) || hub.kind !== 'known' || !hub.state.supportsProtection) return {}
+  if (!(campaign.spec.privacy ?? masking) || hub.kind !== 'known') return {}
   if (findSettingsConflict(observed) !== undefined) return {}
   const { guarantee } = resolveProtection(campaign.spec, getRevision(observed)) ?? {}
   const { current } = hub.state

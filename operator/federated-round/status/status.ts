@@ -142,7 +142,6 @@ export function derivePhase(situation: Situation): string {
     case 'waiting':
     case 'backingOff':
     case 'hubUnreachable':
-    case 'hubOutdated':
       return 'Waiting'
   }
 }

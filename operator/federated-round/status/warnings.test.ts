@@ -27,7 +27,7 @@ function buildStatus({ spec, round, state, model, isRefit }: Case): FederatedRou
   const observation = anObservation({
     campaign: aCampaign(spec, isRefit && { isRefit }),
     model: { uid: 'uid-model', admitted: 'Yes', message: '', agents: [], ...model },
-    hub: aHubState({ supportsTasks: true, current, publishedVersion: 2, publishedRound: 3, ...state }),
+    hub: aHubState({ current, publishedVersion: 2, publishedRound: 3, ...state }),
   })
   return decide(observation).status ?? {}
 }

@@ -42,7 +42,6 @@ import { checkEvaluatedModel } from './evaluated-model.ts'
 import { checkHeldOut } from './held-out.ts'
 import { checkGroups, checkNoiseLevel } from './privacy.ts'
 import { adviseOnLearning } from './remedies.ts'
-import { checkRetrainingSplit } from './retraining-split.ts'
 import { listFlaws } from './statistics.ts'
 import { checkTrainer, listUpdateMetrics } from './trainer-results.ts'
 import { checkUncounted } from './uncounted-nodes.ts'
@@ -104,10 +103,12 @@ export function buildWarnings(
 function checkSplit(observed: Observation, data: FederatedRoundStatus['data']): Warning {
   // A new node has no record either, and has not trained on its tail.
   const needsRecord = observed.campaign.spec.evaluation.split !== 'Tail'
+  // A node that has left is no longer reported, but its rounds still count.
+  const earlier = observed.campaign.status?.conditions?.find(({ reason }) => reason === 'OriginalSplitKept')
   return (
     checkNote(data, NO_BLOCKS, 'OriginalSplitKept') ??
     (needsRecord ? checkNote(data, NO_RECORD, 'OriginalSplitKept') : undefined) ??
-    checkRetrainingSplit(observed) ??
+    (earlier && { reason: 'OriginalSplitKept', message: earlier.message }) ??
     checkNote(data, GROUPS_DIVIDED, 'GroupsDivided') ??
     checkNote(data, UNEVEN_SPLIT, 'SortedByLabel') ??
     checkPrivateGroups(observed)

@@ -297,7 +297,7 @@ spec:
                         type: number
                         minimum: 0
                       coverage:
-                        description: How many nodes the metrics cover. Omitted if they cover all. A hub of an older release never sets this field.
+                        description: How many nodes the metrics cover. Omitted if they cover all.
                         type: object
                         properties:
                           nodes:
@@ -478,7 +478,7 @@ spec:
                       maxProperties: 64
                       description: All scalar metrics.
                     coverage:
-                      description: How many nodes the metrics cover. Omitted if they cover all. A hub of an older release never sets this field.
+                      description: How many nodes the metrics cover. Omitted if they cover all.
                       type: object
                       properties:
                         nodes:
@@ -599,7 +599,7 @@ spec:
                       type: number
                       minimum: 0
                     coverage:
-                      description: How many nodes the metrics cover. Omitted if they cover all. A hub of an older release never sets this field.
+                      description: How many nodes the metrics cover. Omitted if they cover all.
                       type: object
                       properties:
                         nodes:

@@ -3173,7 +3173,7 @@ spec:
                         type: number
                         minimum: 0
                       coverage:
-                        description: How many nodes the metrics cover. Omitted if they cover all. A hub of an older release never sets this field.
+                        description: How many nodes the metrics cover. Omitted if they cover all.
                         type: object
                         properties:
                           nodes:
@@ -3379,7 +3379,7 @@ spec:
                       type: number
                       minimum: 0
                     coverage:
-                      description: How many nodes the metrics cover. Omitted if they cover all. A hub of an older release never sets this field.
+                      description: How many nodes the metrics cover. Omitted if they cover all.
                       type: object
                       properties:
                         nodes:
@@ -3625,7 +3625,7 @@ spec:
                       maxProperties: 64
                       description: All scalar metrics.
                     coverage:
-                      description: How many nodes the metrics cover. Omitted if they cover all. A hub of an older release never sets this field.
+                      description: How many nodes the metrics cover. Omitted if they cover all.
                       type: object
                       properties:
                         nodes:
@@ -3669,7 +3669,7 @@ spec:
                       type: number
                       minimum: 0
                     coverage:
-                      description: How many nodes the metrics cover. Omitted if they cover all. A hub of an older release never sets this field.
+                      description: How many nodes the metrics cover. Omitted if they cover all.
                       type: object
                       properties:
                         nodes:
@@ -4160,7 +4160,7 @@ spec:
                       - reason
                       - message
                 excluded:
-                  description: Maps each reason for leaving nodes out of rounds to the number of such nodes. The reasons are TooSlow, DataAllowanceUsed, LowCharge, OutsideWindow, TooManyRefusals, AwaitingApproval and SiteRefused.
+                  description: Maps each reason for leaving nodes out of rounds to the number of such nodes. The reasons are TooSlow, DataAllowanceUsed, LowCharge, OutsideWindow, TooManyRefusals, AwaitingApproval and ReleaseTooOld, SiteRefused.
                   type: object
                   additionalProperties:
                     type: integer

@@ -71,11 +71,11 @@ const KINDS = {
 }
 
 const TRUE_IF_BAD = ['Failed', 'Misconfigured', 'ShortNameAmbiguous', 'OutsideGuarantee', 'Drifted']
-const UNKNOWN = /^(HubUnreachable|\w+Starting|Importing|NoMeasurements|NotEnoughData)$/
+const UNKNOWN = /^(HubUnreachable|HubOutdated|\w+Starting|Importing|NoMeasurements|NotEnoughData)$/
 
 /** The status with which the operator sets this reason. */
-function getStatus(kind: string, type: string, reason: string, isProblem: boolean): Condition['status'] {
-  if (UNKNOWN.test(reason) || (kind === 'DeviceProfile' && reason === 'HubOutdated')) return 'Unknown'
+function getStatus(type: string, reason: string, isProblem: boolean): Condition['status'] {
+  if (UNKNOWN.test(reason)) return 'Unknown'
   if (['Restored', 'AlreadyInLineage', 'RetryingRound'].includes(reason)) return 'True'
   return reason !== 'InProgress' && TRUE_IF_BAD.includes(type) === isProblem ? 'True' : 'False'
 }
@@ -84,7 +84,7 @@ it.each(Object.entries(KINDS))('gives each reason of %s its recorded event and a
   const rows = Object.entries<Row>(REASONS[kind as keyof typeof KINDS]).sort(([a], [b]) => (a < b ? -1 : 1))
   const lines = rows.flatMap(([reason, row]) =>
     Object.keys(row.conditions).flatMap((type) => {
-      const status = getStatus(kind, type, reason, row.advice !== undefined)
+      const status = getStatus(type, reason, row.advice !== undefined)
       const { events, objects } = use([condition(type, status, reason, 'MESSAGE')])
       return [
         `${reason} in ${type}`,

@@ -1,5 +1,5 @@
-// Decides whether the statuses of objects show that the hub is unreachable. One status is not enough: it may be stale,
-// and an older operator gives the same reason if the hub rejects the object.
+// Decides whether the statuses of objects show that the hub is unreachable. One status is not enough,
+// because it may be stale.
 import { findCondition } from '#crds/common/find-condition.ts'
 import type { Campaign, FleetSnapshot, Model, Profile } from '../snapshot.ts'
 import { findOutcome } from './campaign.ts'

@@ -19,14 +19,14 @@ import { diagnose } from './diagnose.ts'
 const PARTICIPANT_REASONS =
   `KeysChanged NodeUnreachable NodeNotReady TooSlow DataAllowanceUsed TooManyRefusals LowCharge
 OutsideWindow NodeGone PodPending PodFailed NotConnected Late ColumnsDiffer SummaryRefused
-EvaluationRefused TaskNotSupported TrainerNotSupported ProtectionNotSupported GroupNotOpened
+EvaluationRefused ReleaseTooOld ProtectionNotSupported GroupNotOpened
 GroupSumImplausible MaskMessageRejected MaskingStalled TrainerNotAllowed TrainerNotStarted
 TrainerOutOfMemory TrainerExited DatasetUnreadable DatasetMismatch TrainingDiverged GraphsUnusable
 DatasetTooSmall DatasetNotProtected AssignmentRejected GpuUnusable BlobRefused DiskUnusable UpdateRefused
 MaskingRejected TrainerCrashed TrainerFailed TrainerResultInvalid TrainerUnresponsive TrainerHung
 TrainerKilled InternalError Novel`.split(/\s/)
 const AGENT_REASONS =
-  `NodeUnreachable NodeNotReady NoAgent NotLoadedYet Held HubDataLost AgentOutdated NotConnected
+  `NodeUnreachable NodeNotReady NoAgent NotLoadedYet Held HubDataLost ReleaseTooOld NotConnected
 DownloadFailed KeysChanged ManifestUntrusted ManifestMismatch VersionRollback VersionConflict
 DigestMismatch ModelUnusable WeightsInvalid ModelSetAside ModelFailing LoadInterrupted DiskUnusable
 AgentSilent ErrImagePull ErrImageNeverPull ImagePullBackOff CrashLoopBackOff InternalError Novel`.split(/\s/)

@@ -23,6 +23,7 @@ import {
   aRoundState,
   T0,
 } from '#operator/testing/builders.ts'
+import { IMPORTED } from '#operator/testing/imported-source.ts'
 import { all, HUB_AWAY, inRound, short } from './diagnosis.ts'
 import { at, NOW } from './objects.ts'
 
@@ -83,7 +84,7 @@ export const CAMPAIGNS: Record<string, Observation> = Object.fromEntries(
       ...spec({ startDeadlineSeconds: 1 }, { waitingSince: at(0) }),
     },
     'narrow selector': spec({ participants: narrow }),
-    'too few for a group': { ...spec(secure), ...hub({ known: false, supportsProtection: true }) },
+    'too few for a group': { ...spec(secure), ...hub({ known: false }) },
     'outside the window': spec(windows('0 12 * * *')),
     'window never opens': spec(windows('0 0 30 2 *')),
     suspended: spec({ suspend: true }),
@@ -127,7 +128,7 @@ function observeModel(state: DeepPartial<ModelState> | undefined, changes: objec
     campaigns: [],
     agentPods: { serving: new Map(), fetching: new Map() },
     hub: state
-      ? { kind: 'known', state: ModelState.fromPartial({ uid: 'uid-model', ...state }) }
+      ? { kind: 'known', state: ModelState.fromPartial({ uid: 'uid-model', source: IMPORTED, ...state }) }
       : { kind: 'unreachable', message: 'connection refused' },
   }
 }

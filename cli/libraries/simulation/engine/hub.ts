@@ -6,6 +6,7 @@ import { Latch } from '#util/latch.ts'
 import { memoizeText } from '#util/memoize.ts'
 import type { Kernels } from '#kernels/kernels.ts'
 import type { Clock } from '#util/clock.ts'
+import { CollectionState } from '#federation/wire/generated/tributary.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { validateCampaignPlan } from '#federation/coordinator/plan/plan.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
@@ -144,7 +145,7 @@ function createHubClient(campaigns: Campaigns, ledger: NodeLedger, clock: Clock)
     readRounds: (uid, afterRound) => campaigns.readRounds(uid, afterRound, 1000),
     deleteCampaign: (uid) => campaigns.delete(uid),
     // Virtual devices read files and have no collectors.
-    readCollection: () => Promise.resolve(undefined),
+    readCollection: () => Promise.resolve(CollectionState.create()),
     applyTwinPlan: () => Promise.resolve(),
     watch: () => Promise.resolve(),
     close: () => undefined,

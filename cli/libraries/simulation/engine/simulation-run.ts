@@ -1,5 +1,6 @@
 // Drives one FederatedRound to completion in virtual time, coordinating the operator, the hub and the virtual devices.
 import { toRoundSummary, type ReportedRound } from '#crds/round-summary/summary.ts'
+import { RELEASE } from '#federation/releases.ts'
 import { getPlanType } from '#federation/campaign-types.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { ParticipantHandler } from '#federation/coordinator/nodes/participant-handler.ts'
@@ -150,13 +151,7 @@ export class SimulationRun {
     const campaign = hub.campaign()
     if (device.connection || !campaign?.getPod(device.name)) return
     if (this.#getOutage(device).from <= eventQueue.now()) return
-    const hello = {
-      campaign: campaign.uid,
-      softwareVersion: '',
-      ...device.greet(),
-      runsTasks: true,
-      growsTrees: true,
-    }
+    const hello = { campaign: campaign.uid, softwareVersion: RELEASE, ...device.greet() }
     const attending = { campaign, node: device.name, clock: eventQueue, cryptography }
     device.connection = new ParticipantHandler(attending, { ...hello, kept: undefined, left: undefined })
     await device.connection.recordIfLate()

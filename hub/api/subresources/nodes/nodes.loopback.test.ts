@@ -1,5 +1,6 @@
 // The nodes subresources of a real hub. e2e/model-api tests the way through the API server and the operator.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { RELEASE } from '#federation/releases.ts'
 import { CAMPAIGN, MODEL, tierNode } from '#federation/coordinator/testing/plans.ts'
 import { encodeCounts } from '#federation/statistics/response.ts'
 import {
@@ -359,7 +360,7 @@ describe('the nodes of a profile', () => {
     await expectStates('deviceprofiles', 'b FailSafe FailSafe', 'a Collecting')
     expect(await list('deviceprofiles', { state: 'Collecting' })).toMatchObject({
       totals: { collectors: 2, devices: 3, rows: 40, dropped: 3, failSafeDevices: 2 },
-      items: [{ softwareVersion: 'test', sensors: [{ name: 'segments', dropped: 3 }] }],
+      items: [{ softwareVersion: RELEASE, sensors: [{ name: 'segments', dropped: 3 }] }],
     })
     b.cancel()
     await expectCutOff('deviceprofiles', 'b')

@@ -128,7 +128,14 @@ describe('Campaign', () => {
 
 describe('a node that its edge controller has abandoned', () => {
   const tier = tierNode('east', ['b'])
-  const report = { round: 1, attempt: 1, participants: new Map(), problemReason: '', problemMessage: '' }
+  const report = {
+    round: 1,
+    attempt: 1,
+    participants: new Map(),
+    contactsMs: new Map(),
+    problemReason: '',
+    problemMessage: '',
+  }
 
   beforeEach(async () => {
     await campaign.applyPlan(validateCampaignPlan(campaignPlan({ tiers: [tier] })), 0)

@@ -33,7 +33,7 @@ function getZoneContactMs({ presence }: Campaign, round: Round, node: string): n
   // The node's update is already at its edge controller, so it does not matter if the node disconnects now.
   const state = presence.getReportedState(node)
   if (round.isCollecting() && state?.round === round.number && state.updateAccepted) return Infinity
-  return controllers.getReport(zone)?.contactsMs?.get(node) ?? Infinity
+  return controllers.getReport(zone)?.contactsMs.get(node) ?? Infinity
 }
 
 /** Maps each disconnected node to the time from which it counts as offline. */

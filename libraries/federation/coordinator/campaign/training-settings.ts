@@ -2,7 +2,6 @@
 import { isQuantized } from '#federation/codecs/configuration.ts'
 import type { LocalTraining, TrainAssignment } from '#federation/wire/generated/tributary.ts'
 import { toCompiledGraphs } from '#federation/wire/graphs.ts'
-import { withReleasedSplit } from '../plan/plan.ts'
 import { withLimits } from '../plan/trainer-limits.ts'
 import type { StartRecord } from '../store/records.ts'
 import type { Campaign } from './campaign.ts'
@@ -19,7 +18,7 @@ export function describeTraining(
     round: round.number,
     graphs: toCompiledGraphs(start.graphs),
     parameters: round.attempt.base,
-    training: withLimits(getLocalTraining(campaign, round, node), round.attempt),
+    training: withLimits(getLocalTraining(campaign, round), round.attempt),
     deadlineUnixMs: campaign.getDeadline(round),
     serverControl: campaign.strategy.sections.includes('control')
       ? round.attempt.state['control']
@@ -47,11 +46,6 @@ export function getKeptParameters(
 }
 
 /** Uses the scheduled learning rate that was fixed when the round opened. */
-export function getLocalTraining(
-  { plan, presence }: Campaign,
-  { attempt }: Round,
-  node: string,
-): LocalTraining {
-  const local = { ...plan.training.local, learningRate: attempt.learningRate }
-  return presence.get(node).lacks.includes('tasks') ? withReleasedSplit(local) : local
+export function getLocalTraining({ plan }: Campaign, { attempt }: Round): LocalTraining {
+  return { ...plan.training.local, learningRate: attempt.learningRate }
 }

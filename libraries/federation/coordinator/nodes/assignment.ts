@@ -20,7 +20,7 @@ export function computeAssignment(campaign: Campaign, node: string): Assignment 
   }
 }
 
-/** For a pod whose privacy settings are not the campaign's. */
+/** For a pod that has an obstacle; see outdated-pods.ts. */
 export function withholdWork({ plan }: Campaign): Assignment {
   return plan.finished
     ? { kind: { $case: 'finished', value: { reason: plan.finishedReason } } }

@@ -1,29 +1,41 @@
-// Pods that cannot do a campaign's work get none. They fail in every attempt, so that no round waits for them.
-import { getPlanType } from '#federation/campaign-types.ts'
-import { CAPABILITIES } from '#federation/capabilities/capabilities.ts'
+// A pod gets no work if its release is too old or its privacy settings are not the campaign's. Such a pod fails in every
+// attempt, so that no round waits for it.
+import { checkRelease } from '#federation/releases.ts'
+import type { ParticipantFailure } from '#federation/wire/generated/tributary.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
-import { needsHandshake } from '../plan/protection.ts'
 import { recordFailure } from './node-reports.ts'
 
+const OTHER_PROTECTION = {
+  reason: 'ProtectionNotSupported',
+  message:
+    "the training pod's privacy settings are not the campaign's, so it gets no work: delete the pod, so that it is created again",
+}
+
+/** Returns why the node's connected pod gets no work. */
+export function findObstacle(
+  { plan, presence }: Campaign,
+  node: string,
+): Omit<ParticipantFailure, 'round'> | undefined {
+  const pod = presence.unusualPods.get(node)
+  if (!pod) return undefined
+  return (
+    checkRelease('training pod', pod.release, plan.need) ??
+    (pod.lacksProtection ? OTHER_PROTECTION : undefined)
+  )
+}
+
 export async function failOutdatedPods(campaign: Campaign): Promise<void> {
-  const { current, plan } = campaign
-  if (!current || (!getPlanType(plan).capability && !needsHandshake(plan))) return
-  for (const node of listAwaited(current)) {
-    const failure = findObstacle(campaign, node)
+  const { current, presence } = campaign
+  if (!current) return
+  for (const node of presence.unusualPods.keys()) {
+    const failure = isAwaited(current, node) && findObstacle(campaign, node)
     if (failure) await recordFailure(campaign, node, { round: current.number, ...failure })
   }
 }
 
-function findObstacle({ plan, presence }: Campaign, node: string) {
-  const needed = ['protection', getPlanType(plan).capability] as const
-  const lacking = needed.find((capability) => capability && presence.get(node).lacks.includes(capability))
-  return lacking && CAPABILITIES[lacking].pod.failure
-}
-
-function listAwaited(round: Round): string[] {
-  if (!round.isCollecting()) return round.closed ? [] : round.missingEvaluations()
-  return round.attempt.participants.filter(
-    (node) => !round.getFailure(node) && !round.evaluations.has(node) && !round.updates.has(node),
-  )
+function isAwaited(round: Round, node: string): boolean {
+  if (!round.isCollecting()) return !round.closed && round.awaitsEvaluation(node)
+  const hasAnswered = round.getFailure(node) ?? (round.evaluations.has(node) || round.updates.has(node))
+  return round.isChosen(node) && !hasAnswered
 }

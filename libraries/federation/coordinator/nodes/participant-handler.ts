@@ -1,6 +1,6 @@
 // Handles a training pod's connection on any transport: records its reports and computes its assignments.
-import { listLacking } from '#federation/capabilities/flags.ts'
 import type { WithCryptography } from '#federation/privacy/masking/cryptography.ts'
+import { RELEASE } from '#federation/releases.ts'
 import type {
   Assignment,
   KeptUpdate,
@@ -17,6 +17,7 @@ import type { NodeRecord } from '../presence/presence.ts'
 import { recordLateUpdates } from '../updates/accept-update.ts'
 import { computeAssignment, withholdWork } from './assignment.ts'
 import { recordEvaluation, recordFailure, recordSummary } from './node-reports.ts'
+import { findObstacle } from './outdated-pods.ts'
 import { lacksProtection } from './protected-pods.ts'
 import { getEvaluators } from '../campaign/awaited-scores.ts'
 import { assignScoring, recordScore, recordScoreFailure } from './evaluators.ts'
@@ -33,7 +34,6 @@ export class ParticipantHandler {
   readonly #clock: WallClock
   readonly #cryptography: ParticipantContext['cryptography']
   readonly #helloRound: number
-  readonly #lacksProtection: boolean
   #lastAssignment = ''
 
   constructor({ campaign, node, clock, cryptography }: ParticipantContext, hello: ParticipantHello) {
@@ -42,12 +42,12 @@ export class ParticipantHandler {
     this.#clock = clock
     this.#cryptography = cryptography
     this.#helloRound = hello.round
-    this.#lacksProtection = lacksProtection(campaign.plan, hello)
+    const { round, retrains, isEvaluator, softwareVersion: release } = hello
     const kept = sanitizeKeptUpdates(hello.kept)
-    const lacks = listLacking('ParticipantHello', hello)
-    if (this.#lacksProtection) lacks.push('protection')
-    if (!hello.isEvaluator) lacks.push('evaluators')
-    this.#updatePresence({ stream: this, trainsFrom: hello.round, kept, lacks, retrains: hello.retrains })
+    this.#updatePresence({ stream: this, trainsFrom: round, kept, isParticipant: !isEvaluator, retrains })
+    const pod = { release, lacksProtection: lacksProtection(campaign.plan, hello) }
+    if (release === RELEASE && !pod.lacksProtection) campaign.presence.unusualPods.delete(node)
+    else campaign.presence.unusualPods.set(node, pod)
     this.#recordLeftController(hello)
   }
 
@@ -116,7 +116,7 @@ export class ParticipantHandler {
 
   #assign(): Assignment {
     if (this.#isEvaluator) return assignScoring(this.#campaign, this.#node)
-    return this.#lacksProtection
+    return findObstacle(this.#campaign, this.#node)
       ? withholdWork(this.#campaign)
       : computeAssignment(this.#campaign, this.#node)
   }
@@ -125,7 +125,8 @@ export class ParticipantHandler {
   end(silentMs = 0): void {
     // A newer stream from the same pod may have replaced this one.
     if (this.#campaign.presence.get(this.#node).stream !== this) return
-    this.#updatePresence({ stream: undefined, lacks: [] }, silentMs)
+    this.#updatePresence({ stream: undefined, isParticipant: undefined }, silentMs)
+    this.#campaign.presence.unusualPods.delete(this.#node)
     this.#campaign.changedFor(this.#node)
   }
 

@@ -1,5 +1,4 @@
 // The interface of a kind of round, and what all kinds share. round-kinds.ts lists them.
-import { getPlanType } from '#federation/campaign-types.ts'
 import type { Assignment, EvaluationResult } from '#federation/wire/generated/tributary.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
@@ -18,10 +17,4 @@ export interface RoundKind {
 
 export function idle(reason: string): Assignment {
   return { kind: { $case: 'idle', value: { reason } } }
-}
-
-/** Whether the node's release cannot do the work of this type of campaign. */
-export function lacksCapability({ plan, presence }: Campaign, node: string): boolean {
-  const { capability } = getPlanType(plan)
-  return capability !== undefined && presence.get(node).lacks.includes(capability)
 }

@@ -9,7 +9,7 @@ import type { CheckedCampaignPlan } from '../plan/plan.ts'
 import { getStatisticsRequest, parseStatisticsRequest } from '../plan/task.ts'
 import { getTrainer } from '../planned-trainer.ts'
 import { withLimits } from '../plan/trainer-limits.ts'
-import { type RoundKind, idle, lacksCapability } from './round-kind.ts'
+import { type RoundKind, idle } from './round-kind.ts'
 import { validateEvaluation, validateSamples } from './validate-evaluation.ts'
 
 const parseRequest = memoize((plan: CheckedCampaignPlan) =>
@@ -80,16 +80,16 @@ function assignTask(
 ): Assignment {
   const { current } = campaign
   if (!current) return idle('WaitingForRound')
-  const reason = getIdleReason(campaign, current, node)
+  const reason = getIdleReason(current, node)
   if (reason !== undefined) return idle(reason)
   return { kind: describe({ round: current.number, deadlineUnixMs: campaign.getDeadline(current) }, current) }
 }
 
-function getIdleReason(campaign: Campaign, round: Round, node: string): string | undefined {
+function getIdleReason(round: Round, node: string): string | undefined {
   if (round.commit) return 'RoundDone'
   if (round.attempt.pausedMs !== undefined) return 'RoundPaused'
   if (round.isShort()) return 'RoundShort'
   if (!round.isChosen(node)) return 'NotInThisRound'
   if (round.evaluations.has(node)) return 'ResponseAccepted'
-  return round.getFailure(node) || lacksCapability(campaign, node) ? 'FailedInThisRound' : undefined
+  return round.getFailure(node) ? 'FailedInThisRound' : undefined
 }

@@ -16,7 +16,7 @@ import {
 import { withLimits } from '../plan/trainer-limits.ts'
 import { getTrainer } from '../planned-trainer.ts'
 import type { StartRecord } from '../store/records.ts'
-import { type RoundKind, idle, lacksCapability } from './round-kind.ts'
+import { type RoundKind, idle } from './round-kind.ts'
 import { validateEvaluation } from './validate-evaluation.ts'
 
 export const UPDATE_ROUND: RoundKind = {
@@ -42,7 +42,7 @@ function assignSurvey(campaign: Campaign, survey: Survey, node: string): Assignm
   if (survey.has(node) || current.getFailure(node)) return idle('CompilingTraining')
   const value = {
     round: current.number,
-    training: getLocalTraining(campaign, current, node),
+    training: getLocalTraining(campaign, current),
     minimumSamples: survey.plan.minimumSamples,
     columns: survey.plan.columns,
     labels: survey.plan.labels,
@@ -55,13 +55,11 @@ function assignRound(campaign: Campaign, node: string): Assignment {
   const { start, current } = campaign
   if (!start) return idle('CompilingTraining')
   if (!current) return idle('WaitingForRound')
-  if (lacksCapability(campaign, node)) return idle('FailedInThisRound')
   return assignOpenRound(campaign, current, start, node)
 }
 
 function assignOpenRound(campaign: Campaign, current: Round, start: StartRecord, node: string): Assignment {
-  if (!current.closed && current.awaitsEvaluation(node))
-    return assignEvaluation(campaign, current, start, node)
+  if (!current.closed && current.awaitsEvaluation(node)) return assignEvaluation(campaign, current, start)
   const round = findTrainingRound(campaign, node) ?? findRetainedUpdateRound(campaign, node)
   // This comes first, because a pod keeps working during a pause.
   if (!round && current.isCutOff(node)) return idle('CutOff')
@@ -95,13 +93,13 @@ function assignTraining(campaign: Campaign, round: Round, start: StartRecord, no
   return { kind: { $case: 'train', value: describeTraining(campaign, round, start, node) } }
 }
 
-function assignEvaluation(campaign: Campaign, round: Round, start: StartRecord, node: string): Assignment {
+function assignEvaluation(campaign: Campaign, round: Round, start: StartRecord): Assignment {
   const value = {
     round: round.number,
     graphs: toCompiledGraphs(start.graphs),
     parameters: round.result?.parameters,
     training: withLimits(
-      getLocalTraining(campaign, round, node),
+      getLocalTraining(campaign, round),
       round.attempt,
       campaign.plan.evaluationDeadlineSeconds,
     ),

@@ -7,12 +7,7 @@ import { TransferConfiguration } from '../../codecs/configuration.ts'
 import { getPlanType, recognizeEngine } from '#federation/campaign-types.ts'
 import { TrainingConfiguration } from '#training/configuration.ts'
 import { LearningRateSchedule } from '#training/runtime/schedule.ts'
-import {
-  HoldoutSplit,
-  LateUpdates,
-  type CampaignPlan,
-  type ModelPlan,
-} from '../../wire/generated/tributary.ts'
+import { LateUpdates, type CampaignPlan, type ModelPlan } from '../../wire/generated/tributary.ts'
 import { RequestError } from '../errors.ts'
 import { MAX_ZONES, PlannedZone, validateZones } from './zones.ts'
 import { MAX_JSON_LENGTH, name, positiveInt, seconds, uid } from './fields.ts'
@@ -61,6 +56,8 @@ const PlannedNodes = z
   .max(20_000)
   .refine((all) => new Set(all.map(({ node }) => node)).size === all.length, 'contains a duplicate node')
 
+const ReleaseNeed = z.object({ release: z.string().max(64), field: z.string().max(256) })
+
 const CampaignFields = z.object({
   uid,
   namespace: name,
@@ -73,6 +70,7 @@ const CampaignFields = z.object({
   finishedReason: z.string().max(1024),
   evaluationDeadlineSeconds: seconds,
   offlineSeconds: seconds.optional(),
+  need: ReleaseNeed.optional(),
   // Absent in plans persisted before zones were introduced.
   tiers: z.array(PlannedZone).max(MAX_ZONES).default([]),
   // Absent in plans persisted before this option was introduced.
@@ -213,14 +211,15 @@ export const ModelPlanSchema = z.object({
   publishing: z
     .object({ storageUris: z.array(z.string().min(1).max(2048)).max(16), rolledOut: z.int().min(0) })
     .optional(),
-  /** The EdgeModel's version history as JSON. Absent in plans from older operators. */
+  /** The EdgeModel's version history as JSON. Absent in plans that 0.2.0 and older stored. */
   history: z.string().max(MAX_JSON_LENGTH).optional(),
   /** Threads on which agents compute a prediction. If absent, 1. */
   threads: z.int().min(1).optional(),
-  /** Absent in plans from operators of 0.4.0 and older. */
+  /** Absent in plans that 0.4.0 and older stored. */
   createdUnixMs: z.int().min(0).optional(),
   driftPeriodSeconds: z.int().min(1).optional(),
   driftLimit: z.number().gt(0).optional(),
+  need: ReleaseNeed.optional(),
   /** If absent, all versions are kept. */
   revisionHistoryLimit: z.int().min(0).optional(),
   quantization: z
@@ -251,18 +250,6 @@ export function hasControllers({
   controllersStay,
 }: Pick<CheckedCampaignPlan, 'finished' | 'controllersStay'>): boolean {
   return !finished || controllersStay
-}
-
-/**
- * Programs of 0.2.0 and older cannot decode a message with STRATIFIED. They get RANDOM instead: the pod's data set
- * configuration then selects the stratified split, and makes an older pod report a failure.
- */
-export function withReleasedSplit<Local extends { readonly holdoutSplit: HoldoutSplit }>(
-  local: Local,
-): Local {
-  return local.holdoutSplit === HoldoutSplit.STRATIFIED
-    ? { ...local, holdoutSplit: HoldoutSplit.RANDOM }
-    : local
 }
 
 const IMMUTABLE_FIELDS = ['namespace', 'name', 'modelUid', 'training', 'lateUpdates', 'task'] as const

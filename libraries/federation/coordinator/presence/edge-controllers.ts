@@ -2,6 +2,7 @@
 // restart. Connection state and reports are in memory only.
 import { join } from 'node:path'
 import * as z from 'zod'
+import type { ReleaseProblem } from '#federation/releases.ts'
 import type { Parent, ParticipantState, TierReport } from '#federation/wire/generated/tributary.ts'
 import type { PlannedZone } from '../plan/zones.ts'
 import { listDirectory, readRecord, writeRecord } from '#util/files/records.ts'
@@ -41,8 +42,8 @@ interface ControllerState {
   /** When the controller last showed that it was alive. See `NodeRecord.contactMs`. */
   contactMs?: number
   report?: CheckedReport | undefined
-  /** The last controller to connect cannot run the campaign. Its successor counts as outdated until it connects. */
-  isOutdated?: boolean
+  /** The last controller to connect is too old for the campaign. Its successor counts as outdated until it connects. */
+  outdated?: ReleaseProblem | undefined
   /** Set while a disconnected controller is in its grace period. */
   grace?: NodeJS.Timeout | undefined
 }
@@ -81,7 +82,7 @@ export class EdgeControllers {
   getEndpoint(zone: PlannedZone): Parent | undefined {
     const hello = this.#getHello(zone)
     const state = this.#states.get(zone.name)
-    if (!hello || state?.isOutdated || (!state?.connection && !state?.grace)) return undefined
+    if (!hello || state?.outdated || (!state?.connection && !state?.grace)) return undefined
     const { address, certificate } = hello
     return { tier: zone.name, epoch: zone.epoch, address, certificate }
   }
@@ -96,7 +97,11 @@ export class EdgeControllers {
   }
 
   isOutdated(zone: string): boolean {
-    return this.#states.get(zone)?.isOutdated ?? false
+    return this.getReleaseProblem(zone) !== undefined
+  }
+
+  getReleaseProblem(zone: string): ReleaseProblem | undefined {
+    return this.#states.get(zone)?.outdated
   }
 
   /** Returns 0 if the controller never connected. Returns `processStartMs` if a restart has erased the time. */
@@ -157,16 +162,16 @@ export class EdgeControllers {
     if (JSON.stringify(state.record.hello) !== JSON.stringify(hello))
       await this.#save(zone.name, { ...state.record, hello })
     state.connection = connection
-    state.isOutdated = false
+    state.outdated = undefined
     this.#fallback.clear(zone.name)
     endGrace(state)
   }
 
   /** The controller counts as connected, so that it is not replaced in vain. Nobody learns its endpoint. */
-  connectOutdated(zone: PlannedZone, connection: Connection): void {
+  connectOutdated(zone: PlannedZone, connection: Connection, problem: ReleaseProblem): void {
     const state = this.#getOrCreate(zone.name)
     state.connection = connection
-    state.isOutdated = true
+    state.outdated = problem
     endGrace(state)
   }
 
@@ -227,8 +232,8 @@ function endGrace(state: ControllerState): void {
 /** A controller's report, truncated and restricted to the nodes of its zone. */
 export interface CheckedReport extends Omit<TierReport, 'participants' | 'transferred' | 'silences'> {
   readonly participants: ReadonlyMap<string, ParticipantState>
-  /** When each disconnected node was last heard from, on our clock. Controllers up to 0.5.0 do not report it. */
-  readonly contactsMs?: ReadonlyMap<string, number>
+  /** When each disconnected node was last heard from, on our clock. */
+  readonly contactsMs: ReadonlyMap<string, number>
 }
 
 const MAX_REASON_LENGTH = 64
@@ -247,6 +252,6 @@ export function sanitizeReport(
     problemMessage: report.problemMessage.slice(0, MAX_MESSAGE_LENGTH),
     givenUp: report.givenUp.filter((node) => members.has(node)),
     participants: new Map(own.map((state) => [state.node, state])),
-    ...(silences && { contactsMs: new Map(silent.map(([node, ms]) => [node, nowMs - ms])) }),
+    contactsMs: new Map(silent.map(([node, ms]) => [node, nowMs - ms])),
   }
 }

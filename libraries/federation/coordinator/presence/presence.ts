@@ -1,5 +1,4 @@
 // Tracks each node's pod, the edge controllers, and where each node should connect.
-import type { Capability } from '#federation/capabilities/capabilities.ts'
 import type { KeptUpdate, Parent, ParticipantState } from '#federation/wire/generated/tributary.ts'
 import { getZoneMap } from '../plan/zone-map.ts'
 import type { PlannedZone } from '../plan/zones.ts'
@@ -29,8 +28,8 @@ export interface NodeRecord {
   readonly assignedMs: number
   /** Updates that the pod still stores in case its edge controller is lost. */
   readonly kept: readonly KeptUpdate[]
-  /** What the connected pod has not announced. */
-  readonly lacks: readonly Capability[]
+  /** Whether the connected pod was started as a participant, and not as an evaluator. */
+  readonly isParticipant?: boolean | undefined
   /** From the pod's last hello. */
   readonly retrains?: boolean | undefined
 }
@@ -44,7 +43,6 @@ const UNKNOWN: NodeRecord = {
   trainsFrom: 0,
   assignedMs: Number.NEGATIVE_INFINITY,
   kept: [],
-  lacks: [],
 }
 
 export type NodeRoute =
@@ -55,6 +53,8 @@ export type NodeRoute =
 
 export class Presence {
   readonly controllers: EdgeControllers
+  /** The connected pods whose release is not this one, or whose privacy settings are not the campaign's. By node. */
+  readonly unusualPods = new Map<string, { readonly release: string; readonly lacksProtection: boolean }>()
   readonly #getPlan: () => { readonly tiers: readonly PlannedZone[] }
   readonly #nodes = new Map<string, NodeRecord>()
 

@@ -176,6 +176,7 @@ describe('a late update at an edge controller', () => {
     campaign.presence.controllers.report('east', {
       round: 2,
       attempt: 1,
+      contactsMs: new Map(),
       problemReason: '',
       problemMessage: '',
       givenUp: [],
@@ -217,7 +218,11 @@ describe('recovery of updates lost with an edge controller', () => {
     const introduction = { address: 'a:1', certificate: '' }
     await campaign.presence.controllers.connect(tier, introduction, { session: 1, sinceMs: 0 })
     const report = { round: collects, attempt: 1, problemReason: '', problemMessage: '', givenUp: [] }
-    campaign.presence.controllers.report('east', { ...report, participants: new Map() })
+    campaign.presence.controllers.report('east', {
+      ...report,
+      participants: new Map(),
+      contactsMs: new Map(),
+    })
     return campaign
   }
 

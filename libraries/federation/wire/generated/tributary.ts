@@ -174,11 +174,11 @@ export interface ParticipantHello {
   left?:
     | ControllerReference
     | undefined;
-  /** the pod can run a Task; absent from pods of 0.2.0 and older */
+  /** see released-flags.ts */
   runsTasks?:
     | boolean
     | undefined;
-  /** the pod has a container trainer; absent from pods of 0.2.0 and older */
+  /** see released-flags.ts */
   hasTrainer?:
     | boolean
     | undefined;
@@ -186,11 +186,11 @@ export interface ParticipantHello {
   protection?:
     | string
     | undefined;
-  /** the pod splits as a retraining; absent in other campaigns, and from 0.4.0 and older */
+  /** the pod splits as a retraining; absent in other campaigns. Only operators of 0.6.0 use it */
   retrains?:
     | boolean
     | undefined;
-  /** absent from pods of 0.4.0 and older */
+  /** see released-flags.ts */
   growsTrees?:
     | boolean
     | undefined;
@@ -241,14 +241,11 @@ export interface EvaluationResult {
     | string
     | undefined;
   /** absent in campaigns on the CPU */
-  device?:
-    | NodeDevice
-    | undefined;
-  /** absent from pods of 0.2.0 and older */
+  device?: NodeDevice | undefined;
   data?:
     | DataReport
     | undefined;
-  /** absent: not requested, or the pod is from 0.2.0 or older */
+  /** absent: not requested */
   statistics?:
     | Statistics
     | undefined;
@@ -256,18 +253,18 @@ export interface EvaluationResult {
   initial?:
     | InitialEvaluation
     | undefined;
-  /** absent: nothing to report, or a pod or edge controller of 0.3.0 or older */
+  /** absent: nothing to report */
   trainer?:
     | TrainerReport
     | undefined;
   /**
    * Set if the held-out samples differ from those of the first evaluation. With a guarantee, set whenever the data
-   * set is reread. Pods of 0.3.0 and older and container trainers never set it, and such edge controllers drop it.
+   * set is reread. Container trainers never set it.
    */
   heldOutChanged?:
     | boolean
     | undefined;
-  /** only with graphs.quantized_form; absent from pods of 0.3.0 and older */
+  /** only with graphs.quantized_form */
   form?:
     | FormEvaluation
     | undefined;
@@ -834,23 +831,23 @@ export interface AggregatorHello {
   address: string;
   /** the controller's server certificate, as PEM */
   certificate: string;
-  /** absent from controllers of 0.2.0 and older, which cannot run a container trainer's campaign */
+  /** see released-flags.ts */
   supportsTrainers?:
     | boolean
     | undefined;
-  /** absent from controllers of 0.2.0 and older, which cannot clip */
+  /** see released-flags.ts */
   supportsProtection?:
     | boolean
     | undefined;
-  /** the newest CampaignPlan.revision that it supports; absent from 0.3.0 and older */
+  /** the newest CampaignPlan.revision that it supports. Only hubs of 0.6.0 read it */
   revision?:
     | number
     | undefined;
-  /** absent from controllers of 0.4.0 and older, which would add histograms as floats */
+  /** see released-flags.ts */
   supportsTrees?:
     | boolean
     | undefined;
-  /** absent from controllers of 0.4.0 and older, which reject such a guarantee */
+  /** see released-flags.ts */
   supportsSamplingRate?: boolean | undefined;
 }
 
@@ -898,11 +895,8 @@ export interface TierReport {
   problemMessage: string;
   /** nodes that have not failed but will send nothing more in this attempt */
   givenUp: string[];
-  /** absent: nothing, or a controller of 0.2.0 or older */
-  transferred?:
-    | Transferred
-    | undefined;
-  /** absent from controllers of 0.5.0 and older */
+  /** absent: nothing */
+  transferred?: Transferred | undefined;
   silences?: Silences | undefined;
 }
 
@@ -1004,10 +998,7 @@ export interface RoundBasis {
   bestRound?:
     | number
     | undefined;
-  /**
-   * With the updates that the zones hold, the round can close: deliver now.
-   * Controllers of 0.2.0 and older wait as usual.
-   */
+  /** With the updates that the zones hold, the round can close: deliver now. */
   hasEnough?:
     | boolean
     | undefined;
@@ -1087,15 +1078,12 @@ export interface OfferAnswer {
 export interface AgentReport {
   softwareVersion: string;
   models: ServedModel[];
-  /** absent: unchanged on this stream, or the agent does not support uploads */
+  /** absent: unchanged on this stream */
   stored?:
     | StoredVersions
     | undefined;
-  /** absent: the node has no battery, or a fetcher of 0.2.0 or older */
-  power?:
-    | Power
-    | undefined;
-  /** absent: a fetcher of 0.3.0 or older */
+  /** absent: the node has no battery */
+  power?: Power | undefined;
   trust?: Trust | undefined;
 }
 
@@ -1148,7 +1136,7 @@ export interface ServedModel {
   failureReason: string;
   failureMessage: string;
   failedVersion: number;
-  /** absent: an agent of an older release */
+  /** absent: the server does not respond */
   details?: ServedDetails | undefined;
 }
 
@@ -1225,7 +1213,7 @@ export interface DesiredModel {
   mirror?:
     | Parent
     | undefined;
-  /** absent: switch immediately and count nothing, as older agents always do */
+  /** absent: switch immediately and count nothing */
   rules?:
     | SwitchRules
     | undefined;
@@ -1234,7 +1222,7 @@ export interface DesiredModel {
   upcoming?:
     | UpcomingVersion
     | undefined;
-  /** see ModelPlan; older agents and fetchers ignore it */
+  /** see ModelPlan */
   threads?:
     | number
     | undefined;
@@ -1242,7 +1230,7 @@ export interface DesiredModel {
   createdUnixMs?:
     | number
     | undefined;
-  /** see ModelPlan; agents and fetchers of 0.4.0 and older ignore it */
+  /** see ModelPlan */
   driftPeriodSeconds?: number | undefined;
 }
 
@@ -1318,7 +1306,7 @@ export interface CollectorReport {
   reporting?:
     | ReportingReport
     | undefined;
-  /** sent alone, and only for a TwinCredit, so hubs of 0.2.0 and older never get one */
+  /** sent alone, and only for a TwinCredit */
   twins?: TwinBatch | undefined;
 }
 
@@ -1469,7 +1457,7 @@ export interface SubresourceRequest {
   resource?:
     | string
     | undefined;
-  /** the object's namespace; absent from older operators */
+  /** the object's namespace */
   namespace?:
     | string
     | undefined;
@@ -1609,15 +1597,12 @@ export interface CollectionState {
   ignored: { [key: string]: number };
   /** ActuatorReport.fail_safe, summed */
   failSafeDevices: number;
-  /** absent: no collector reports offers, or a hub of an older release */
+  /** absent: no collector reports offers */
   offers?:
     | OffersState
     | undefined;
-  /** absent: no collector is connected, or a hub of an older release */
-  sources?:
-    | SourcesState
-    | undefined;
-  /** absent from hubs of 0.2.0 and older */
+  /** absent: no collector is connected */
+  sources?: SourcesState | undefined;
   twins?: TwinsState | undefined;
 }
 
@@ -1741,7 +1726,7 @@ export interface StateRequest {
   identity?:
     | CampaignIdentity
     | undefined;
-  /** campaigns only, known or not: return the PlanningState; hubs of 0.2.0 and older ignore it */
+  /** campaigns only, known or not: return the PlanningState */
   planning?: boolean | undefined;
 }
 
@@ -1774,7 +1759,11 @@ export interface StateChanges {
     | CampaignState
     | undefined;
   /** set instead of both if requested; `nodes` lists only those that changed */
-  planning?: PlanningState | undefined;
+  planning?:
+    | PlanningState
+    | undefined;
+  /** the hub's; the operator sends no plan to a hub of another release */
+  release?: string | undefined;
 }
 
 /** What the operator needs to select a campaign's participants. Watch announces no changes of power or usage. */
@@ -1917,7 +1906,18 @@ export interface ModelPlan {
     | number
     | undefined;
   /** the stability index above which a node has drifted; absent: 0.2 */
-  driftLimit?: number | undefined;
+  driftLimit?:
+    | number
+    | undefined;
+  /** for agents; may change */
+  need?: ReleaseNeed | undefined;
+}
+
+/** The oldest release that understands a plan's work. Absent if the oldest supported release does (federation/releases.ts). */
+export interface ReleaseNeed {
+  release: string;
+  /** the manifest's field that needs it */
+  field: string;
 }
 
 /** spec.quantization of an EdgeModel. */
@@ -1966,28 +1966,25 @@ export interface ModelState {
   message: string;
   /** newest first, at most 20 */
   versions: ModelVersion[];
-  /** one per serving node that has ever reported or, since 0.6.0, is connected */
+  /** one per serving node that has ever reported or is connected */
   agents: AgentState[];
   parameterCount: number;
-  /** absent: a hub of an older release, or no rollout in the plan */
+  /** absent: no rollout in the plan */
   rollout?:
     | RolloutState
     | undefined;
-  /** one per export destination in the plan; empty from older hubs */
+  /** one per export destination in the plan */
   places: PlaceState[];
-  /** absent: a hub of an older release, or no version */
-  drift?:
-    | DriftState
-    | undefined;
-  /** absent: a hub of an older release */
+  /** absent: no version */
+  drift?: DriftState | undefined;
   history?:
     | HistoryState
     | undefined;
-  /** absent from hubs of 0.2.0 and older, which ignore newer keys of ModelPlan.data */
+  /** see released-flags.ts */
   supportsLabelSettings?:
     | boolean
     | undefined;
-  /** absent from hubs of 0.2.0 and older, which ignore ModelPlan.threads */
+  /** see released-flags.ts */
   supportsThreads?:
     | boolean
     | undefined;
@@ -1995,39 +1992,36 @@ export interface ModelState {
   format?:
     | string
     | undefined;
-  /** absent from hubs of 0.2.0 and older, which take one source and no promotion */
+  /** see released-flags.ts */
   supportsImports?:
     | boolean
     | undefined;
   /** absent: the plan has no source, or the model has no version yet */
-  source?:
-    | SourceState
-    | undefined;
-  /** absent from hubs of 0.2.0 and older, which keep all versions */
+  source?: SourceState | undefined;
   retention?:
     | RetentionState
     | undefined;
-  /** absent from hubs of 0.3.0 and older, which ignore `inputs` in ModelPlan.data */
+  /** see released-flags.ts */
   supportsNamedInputs?:
     | boolean
     | undefined;
-  /** absent from hubs of 0.3.0 and older, which ignore `holds` in ModelPlan.data */
+  /** see released-flags.ts */
   supportsOutputKinds?:
     | boolean
     | undefined;
-  /** ModelPlan's, or that of an adopted EdgeModel; absent from hubs of 0.4.0 and older */
+  /** ModelPlan's, or that of an adopted EdgeModel */
   createdUnixMs?:
     | number
     | undefined;
-  /** absent from hubs of 0.4.0 and older, which ignore the period and the limit */
+  /** see released-flags.ts */
   supportsDriftSettings?:
     | boolean
     | undefined;
-  /** absent: no change is known; hubs of 0.5.0 and older do not check */
+  /** absent: no change is known */
   changedFile?:
     | ChangedFile
     | undefined;
-  /** in the hub's plan; absent from hubs of 0.5.0 and older */
+  /** in the hub's plan */
   servingNodeCount?: number | undefined;
 }
 
@@ -2392,7 +2386,11 @@ export interface CampaignPlan {
    * Once a round has its quorum, it stops waiting for a node that has been silent this long. Absent: wait until the
    * deadline. A change applies at once. The hub passes it to a zone only when the whole round has enough updates.
    */
-  offlineSeconds?: number | undefined;
+  offlineSeconds?:
+    | number
+    | undefined;
+  /** for training pods and edge controllers; may change */
+  need?: ReleaseNeed | undefined;
 }
 
 /** The nodes that only evaluate. They are not among the participants, and always connect to the hub. */
@@ -2648,7 +2646,7 @@ export interface CampaignState {
   statistics?:
     | string
     | undefined;
-  /** absent from hubs of 0.2.0 and older, which ignore CampaignPlan.task and best_by */
+  /** see released-flags.ts */
   supportsTasks?:
     | boolean
     | undefined;
@@ -2660,15 +2658,15 @@ export interface CampaignState {
   bestBy?:
     | string
     | undefined;
-  /** estimated peak memory of a training pod; absent until compiled, and from older hubs */
+  /** estimated peak memory of a training pod; absent until compiled */
   podBytes?:
     | number
     | undefined;
-  /** absent from hubs of 0.2.0 and older, which ignore LocalTraining.trainer */
+  /** see released-flags.ts */
   supportsTrainers?:
     | boolean
     | undefined;
-  /** of the FederatedRound; absent from hubs of 0.2.0 and older */
+  /** of the FederatedRound */
   namespace?:
     | string
     | undefined;
@@ -2680,7 +2678,7 @@ export interface CampaignState {
   trainableCount?:
     | number
     | undefined;
-  /** absent from hubs of 0.2.0 and older, which cannot clip, add noise or unmask */
+  /** see released-flags.ts */
   supportsProtection?:
     | boolean
     | undefined;
@@ -2696,19 +2694,19 @@ export interface CampaignState {
   divergence?:
     | Divergence
     | undefined;
-  /** The stored CampaignPlan.revision, or the hub's newest if the campaign is unknown. Absent from hubs of 0.3.0 and older. */
+  /** The stored CampaignPlan.revision, or the hub's newest if the campaign is unknown. */
   revision?:
     | number
     | undefined;
-  /** absent from hubs of 0.3.0 and older, which cannot pool weighted statistics */
+  /** see released-flags.ts */
   supportsSampleWeights?:
     | boolean
     | undefined;
-  /** absent: none, or the hub is 0.4.0 or older */
+  /** absent: none */
   uncounted?:
     | UncountedNodes
     | undefined;
-  /** absent from hubs of 0.4.0 and older, which ignore LocalTraining.trees */
+  /** see released-flags.ts */
   supportsTrees?:
     | boolean
     | undefined;
@@ -2720,11 +2718,11 @@ export interface CampaignState {
   maxRounds?:
     | number
     | undefined;
-  /** absent from hubs of 0.4.0 and older, which reject such a guarantee */
+  /** see released-flags.ts */
   supportsSamplingRate?:
     | boolean
     | undefined;
-  /** absent from hubs of 0.4.0 and older, which ignore CampaignPlan.evaluators */
+  /** see released-flags.ts */
   supportsEvaluators?:
     | boolean
     | undefined;
@@ -2732,15 +2730,15 @@ export interface CampaignState {
   bestByScores?:
     | boolean
     | undefined;
-  /** absent from hubs of 0.5.0 and older, which ignore CampaignPlan.offline_seconds */
+  /** see released-flags.ts */
   supportsOfflineSeconds?:
     | boolean
     | undefined;
-  /** absent: the open round waits for none, or the hub is 0.5.0 or older */
+  /** absent: the open round waits for none */
   disconnected?:
     | DisconnectedNodes
     | undefined;
-  /** absent from hubs of 0.5.0 and older, which ignore storesClassWeights in LocalTraining.evaluation */
+  /** see released-flags.ts */
   supportsStoredClassWeights?: boolean | undefined;
 }
 
@@ -2770,7 +2768,7 @@ export interface UncountedNodes {
   isEarly: boolean;
 }
 
-/** The nodes behind a set of metrics. It is absent if they are all eligible nodes, and from hubs of 0.4.0 and older. */
+/** The nodes behind a set of metrics. It is absent if they are all eligible nodes. */
 export interface Coverage {
   /** nodes that contributed samples */
   nodes: number;
@@ -17103,7 +17101,16 @@ export const CampaignIdentity: MessageFns<CampaignIdentity> = {
 };
 
 function createBaseStateChanges(): StateChanges {
-  return { version: "", whole: false, gone: [], plan: "", model: undefined, campaign: undefined, planning: undefined };
+  return {
+    version: "",
+    whole: false,
+    gone: [],
+    plan: "",
+    model: undefined,
+    campaign: undefined,
+    planning: undefined,
+    release: undefined,
+  };
 }
 
 export const StateChanges: MessageFns<StateChanges> = {
@@ -17128,6 +17135,9 @@ export const StateChanges: MessageFns<StateChanges> = {
     }
     if (message.planning !== undefined) {
       PlanningState.encode(message.planning, writer.uint32(58).fork()).join();
+    }
+    if (message.release !== undefined) {
+      writer.uint32(66).string(message.release);
     }
     return writer;
   },
@@ -17201,6 +17211,14 @@ export const StateChanges: MessageFns<StateChanges> = {
             message.planning = PlanningState.decode(reader, reader.uint32());
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.release = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -17231,6 +17249,7 @@ export const StateChanges: MessageFns<StateChanges> = {
     message.planning = (object.planning !== undefined && object.planning !== null)
       ? PlanningState.fromPartial(object.planning)
       : undefined;
+    message.release = object.release ?? undefined;
     return message;
   },
 };
@@ -18013,6 +18032,7 @@ function createBaseModelPlan(): ModelPlan {
     createdUnixMs: undefined,
     driftPeriodSeconds: undefined,
     driftLimit: undefined,
+    need: undefined,
   };
 }
 
@@ -18074,6 +18094,9 @@ export const ModelPlan: MessageFns<ModelPlan> = {
     }
     if (message.driftLimit !== undefined) {
       writer.uint32(153).double(message.driftLimit);
+    }
+    if (message.need !== undefined) {
+      ReleaseNeed.encode(message.need, writer.uint32(162).fork()).join();
     }
     return writer;
   },
@@ -18243,6 +18266,14 @@ export const ModelPlan: MessageFns<ModelPlan> = {
             message.driftLimit = reader.double();
             continue;
           }
+          case 20: {
+            if (tag !== 162) {
+              break;
+            }
+
+            message.need = ReleaseNeed.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -18287,6 +18318,76 @@ export const ModelPlan: MessageFns<ModelPlan> = {
     message.createdUnixMs = object.createdUnixMs ?? undefined;
     message.driftPeriodSeconds = object.driftPeriodSeconds ?? undefined;
     message.driftLimit = object.driftLimit ?? undefined;
+    message.need = (object.need !== undefined && object.need !== null)
+      ? ReleaseNeed.fromPartial(object.need)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseReleaseNeed(): ReleaseNeed {
+  return { release: "", field: "" };
+}
+
+export const ReleaseNeed: MessageFns<ReleaseNeed> = {
+  encode(message: ReleaseNeed, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.release !== "") {
+      writer.uint32(10).string(message.release);
+    }
+    if (message.field !== "") {
+      writer.uint32(18).string(message.field);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReleaseNeed {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReleaseNeed();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.release = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.field = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ReleaseNeed>): ReleaseNeed {
+    return ReleaseNeed.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ReleaseNeed>): ReleaseNeed {
+    const message = createBaseReleaseNeed();
+    message.release = object.release ?? "";
+    message.field = object.field ?? "";
     return message;
   },
 };
@@ -20912,6 +21013,7 @@ function createBaseCampaignPlan(): CampaignPlan {
     revision: undefined,
     evaluators: undefined,
     offlineSeconds: undefined,
+    need: undefined,
   };
 }
 
@@ -20985,6 +21087,9 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
     }
     if (message.offlineSeconds !== undefined) {
       writer.uint32(184).uint32(message.offlineSeconds);
+    }
+    if (message.need !== undefined) {
+      ReleaseNeed.encode(message.need, writer.uint32(194).fork()).join();
     }
     return writer;
   },
@@ -21186,6 +21291,14 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
             message.offlineSeconds = reader.uint32();
             continue;
           }
+          case 24: {
+            if (tag !== 194) {
+              break;
+            }
+
+            message.need = ReleaseNeed.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -21234,6 +21347,9 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
       ? EvaluatorsPlan.fromPartial(object.evaluators)
       : undefined;
     message.offlineSeconds = object.offlineSeconds ?? undefined;
+    message.need = (object.need !== undefined && object.need !== null)
+      ? ReleaseNeed.fromPartial(object.need)
+      : undefined;
     return message;
   },
 };
@@ -27893,7 +28009,7 @@ export const CollectionService = {
   },
   /**
    * A collector whose token is rejected asks whether its profile still exists. The token must have the cluster's
-   * signature, but it may have expired and its pod may be gone. Hubs of 0.5.0 and older do not implement this method.
+   * signature, but it may have expired and its pod may be gone.
    */
   findProfile: {
     path: "/tributary.v1alpha1.Collection/FindProfile" as const,
@@ -27915,7 +28031,7 @@ export interface CollectionServer extends UntypedServiceImplementation {
   report: handleBidiStreamingCall<CollectorReport, CollectorReportTaken>;
   /**
    * A collector whose token is rejected asks whether its profile still exists. The token must have the cluster's
-   * signature, but it may have expired and its pod may be gone. Hubs of 0.5.0 and older do not implement this method.
+   * signature, but it may have expired and its pod may be gone.
    */
   findProfile: handleUnaryCall<ProfileQuery, ProfileFound>;
 }
@@ -27931,7 +28047,7 @@ export interface CollectionClient extends Client {
   report(metadata: Metadata, options?: Partial<CallOptions>): ClientDuplexStream<CollectorReport, CollectorReportTaken>;
   /**
    * A collector whose token is rejected asks whether its profile still exists. The token must have the cluster's
-   * signature, but it may have expired and its pod may be gone. Hubs of 0.5.0 and older do not implement this method.
+   * signature, but it may have expired and its pod may be gone.
    */
   findProfile(
     request: ProfileQuery,
@@ -27962,24 +28078,6 @@ export const CollectionClient = makeGenericClientConstructor(
 /** Only the operator's service account may call this service. Every call is idempotent. */
 export type ControlService = typeof ControlService;
 export const ControlService = {
-  applyModel: {
-    path: "/tributary.v1alpha1.Control/ApplyModel" as const,
-    requestStream: false as const,
-    responseStream: false as const,
-    requestSerialize: (value: ModelPlan): Buffer => Buffer.from(ModelPlan.encode(value).finish()),
-    requestDeserialize: (value: Buffer): ModelPlan => ModelPlan.decode(value),
-    responseSerialize: (value: ModelState): Buffer => Buffer.from(ModelState.encode(value).finish()),
-    responseDeserialize: (value: Buffer): ModelState => ModelState.decode(value),
-  },
-  getModel: {
-    path: "/tributary.v1alpha1.Control/GetModel" as const,
-    requestStream: false as const,
-    responseStream: false as const,
-    requestSerialize: (value: ModelReference): Buffer => Buffer.from(ModelReference.encode(value).finish()),
-    requestDeserialize: (value: Buffer): ModelReference => ModelReference.decode(value),
-    responseSerialize: (value: ModelState): Buffer => Buffer.from(ModelState.encode(value).finish()),
-    responseDeserialize: (value: Buffer): ModelState => ModelState.decode(value),
-  },
   deleteModel: {
     path: "/tributary.v1alpha1.Control/DeleteModel" as const,
     requestStream: false as const,
@@ -28002,24 +28100,6 @@ export const ControlService = {
     responseSerialize: (value: Orphaned): Buffer => Buffer.from(Orphaned.encode(value).finish()),
     responseDeserialize: (value: Buffer): Orphaned => Orphaned.decode(value),
   },
-  applyCampaign: {
-    path: "/tributary.v1alpha1.Control/ApplyCampaign" as const,
-    requestStream: false as const,
-    responseStream: false as const,
-    requestSerialize: (value: CampaignPlan): Buffer => Buffer.from(CampaignPlan.encode(value).finish()),
-    requestDeserialize: (value: Buffer): CampaignPlan => CampaignPlan.decode(value),
-    responseSerialize: (value: CampaignState): Buffer => Buffer.from(CampaignState.encode(value).finish()),
-    responseDeserialize: (value: Buffer): CampaignState => CampaignState.decode(value),
-  },
-  getCampaign: {
-    path: "/tributary.v1alpha1.Control/GetCampaign" as const,
-    requestStream: false as const,
-    responseStream: false as const,
-    requestSerialize: (value: CampaignReference): Buffer => Buffer.from(CampaignReference.encode(value).finish()),
-    requestDeserialize: (value: Buffer): CampaignReference => CampaignReference.decode(value),
-    responseSerialize: (value: CampaignState): Buffer => Buffer.from(CampaignState.encode(value).finish()),
-    responseDeserialize: (value: Buffer): CampaignState => CampaignState.decode(value),
-  },
   deleteCampaign: {
     path: "/tributary.v1alpha1.Control/DeleteCampaign" as const,
     requestStream: false as const,
@@ -28039,8 +28119,8 @@ export const ControlService = {
     responseDeserialize: (value: Buffer): ModelVersion => ModelVersion.decode(value),
   },
   /**
-   * Streaming equivalents of GetModel, GetCampaign, ApplyModel and ApplyCampaign for fleets of any size. ReadState
-   * returns a StateChanges; SendPlan takes a Plan.
+   * Both stream their message in pieces, so that it can describe a fleet of any size. ReadState returns a StateChanges;
+   * SendPlan takes a Plan.
    */
   readState: {
     path: "/tributary.v1alpha1.Control/ReadState" as const,
@@ -28070,7 +28150,7 @@ export const ControlService = {
     responseSerialize: (value: CollectionState): Buffer => Buffer.from(CollectionState.encode(value).finish()),
     responseDeserialize: (value: Buffer): CollectionState => CollectionState.decode(value),
   },
-  /** Declares which twins a DeviceProfile may have, and removes all others. Hubs of 0.2.0 and older answer UNIMPLEMENTED. */
+  /** Declares which twins a DeviceProfile may have, and removes all others. */
   applyTwinPlan: {
     path: "/tributary.v1alpha1.Control/ApplyTwinPlan" as const,
     requestStream: false as const,
@@ -28080,7 +28160,7 @@ export const ControlService = {
     responseSerialize: (value: PlanTaken): Buffer => Buffer.from(PlanTaken.encode(value).finish()),
     responseDeserialize: (value: Buffer): PlanTaken => PlanTaken.decode(value),
   },
-  /** A page of a campaign's finished rounds. Hubs of 0.2.0 and older answer UNIMPLEMENTED. */
+  /** A page of a campaign's finished rounds. */
   readRounds: {
     path: "/tributary.v1alpha1.Control/ReadRounds" as const,
     requestStream: false as const,
@@ -28135,29 +28215,25 @@ export const ControlService = {
 } as const;
 
 export interface ControlServer extends UntypedServiceImplementation {
-  applyModel: handleUnaryCall<ModelPlan, ModelState>;
-  getModel: handleUnaryCall<ModelReference, ModelState>;
   deleteModel: handleUnaryCall<ModelReference, Deleted>;
   /**
    * For an EdgeModel that is gone without an observed deletion. The hub keeps the model but unloads it from nodes after
    * a grace period.
    */
   orphanModel: handleUnaryCall<ModelReference, Orphaned>;
-  applyCampaign: handleUnaryCall<CampaignPlan, CampaignState>;
-  getCampaign: handleUnaryCall<CampaignReference, CampaignState>;
   deleteCampaign: handleUnaryCall<CampaignReference, Deleted>;
   publishVersion: handleUnaryCall<PublishRequest, ModelVersion>;
   /**
-   * Streaming equivalents of GetModel, GetCampaign, ApplyModel and ApplyCampaign for fleets of any size. ReadState
-   * returns a StateChanges; SendPlan takes a Plan.
+   * Both stream their message in pieces, so that it can describe a fleet of any size. ReadState returns a StateChanges;
+   * SendPlan takes a Plan.
    */
   readState: handleServerStreamingCall<StateRequest, Piece>;
   sendPlan: handleClientStreamingCall<Piece, PlanTaken>;
   /** Returns the aggregated reports of a DeviceProfile's collectors. */
   readCollection: handleUnaryCall<CollectionRequest, CollectionState>;
-  /** Declares which twins a DeviceProfile may have, and removes all others. Hubs of 0.2.0 and older answer UNIMPLEMENTED. */
+  /** Declares which twins a DeviceProfile may have, and removes all others. */
   applyTwinPlan: handleUnaryCall<TwinPlan, PlanTaken>;
-  /** A page of a campaign's finished rounds. Hubs of 0.2.0 and older answer UNIMPLEMENTED. */
+  /** A page of a campaign's finished rounds. */
   readRounds: handleUnaryCall<RoundsRequest, RoundsPage>;
   /** Which keys the hub uses and the agents have loaded. */
   readTrust: handleUnaryCall<TrustRequest, TrustState>;
@@ -28172,33 +28248,6 @@ export interface ControlServer extends UntypedServiceImplementation {
 }
 
 export interface ControlClient extends Client {
-  applyModel(request: ModelPlan, callback: (error: ServiceError | null, response: ModelState) => void): ClientUnaryCall;
-  applyModel(
-    request: ModelPlan,
-    metadata: Metadata,
-    callback: (error: ServiceError | null, response: ModelState) => void,
-  ): ClientUnaryCall;
-  applyModel(
-    request: ModelPlan,
-    metadata: Metadata,
-    options: Partial<CallOptions>,
-    callback: (error: ServiceError | null, response: ModelState) => void,
-  ): ClientUnaryCall;
-  getModel(
-    request: ModelReference,
-    callback: (error: ServiceError | null, response: ModelState) => void,
-  ): ClientUnaryCall;
-  getModel(
-    request: ModelReference,
-    metadata: Metadata,
-    callback: (error: ServiceError | null, response: ModelState) => void,
-  ): ClientUnaryCall;
-  getModel(
-    request: ModelReference,
-    metadata: Metadata,
-    options: Partial<CallOptions>,
-    callback: (error: ServiceError | null, response: ModelState) => void,
-  ): ClientUnaryCall;
   deleteModel(
     request: ModelReference,
     callback: (error: ServiceError | null, response: Deleted) => void,
@@ -28233,36 +28282,6 @@ export interface ControlClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: Orphaned) => void,
   ): ClientUnaryCall;
-  applyCampaign(
-    request: CampaignPlan,
-    callback: (error: ServiceError | null, response: CampaignState) => void,
-  ): ClientUnaryCall;
-  applyCampaign(
-    request: CampaignPlan,
-    metadata: Metadata,
-    callback: (error: ServiceError | null, response: CampaignState) => void,
-  ): ClientUnaryCall;
-  applyCampaign(
-    request: CampaignPlan,
-    metadata: Metadata,
-    options: Partial<CallOptions>,
-    callback: (error: ServiceError | null, response: CampaignState) => void,
-  ): ClientUnaryCall;
-  getCampaign(
-    request: CampaignReference,
-    callback: (error: ServiceError | null, response: CampaignState) => void,
-  ): ClientUnaryCall;
-  getCampaign(
-    request: CampaignReference,
-    metadata: Metadata,
-    callback: (error: ServiceError | null, response: CampaignState) => void,
-  ): ClientUnaryCall;
-  getCampaign(
-    request: CampaignReference,
-    metadata: Metadata,
-    options: Partial<CallOptions>,
-    callback: (error: ServiceError | null, response: CampaignState) => void,
-  ): ClientUnaryCall;
   deleteCampaign(
     request: CampaignReference,
     callback: (error: ServiceError | null, response: Deleted) => void,
@@ -28294,8 +28313,8 @@ export interface ControlClient extends Client {
     callback: (error: ServiceError | null, response: ModelVersion) => void,
   ): ClientUnaryCall;
   /**
-   * Streaming equivalents of GetModel, GetCampaign, ApplyModel and ApplyCampaign for fleets of any size. ReadState
-   * returns a StateChanges; SendPlan takes a Plan.
+   * Both stream their message in pieces, so that it can describe a fleet of any size. ReadState returns a StateChanges;
+   * SendPlan takes a Plan.
    */
   readState(request: StateRequest, options?: Partial<CallOptions>): ClientReadableStream<Piece>;
   readState(request: StateRequest, metadata?: Metadata, options?: Partial<CallOptions>): ClientReadableStream<Piece>;
@@ -28329,7 +28348,7 @@ export interface ControlClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: CollectionState) => void,
   ): ClientUnaryCall;
-  /** Declares which twins a DeviceProfile may have, and removes all others. Hubs of 0.2.0 and older answer UNIMPLEMENTED. */
+  /** Declares which twins a DeviceProfile may have, and removes all others. */
   applyTwinPlan(
     request: TwinPlan,
     callback: (error: ServiceError | null, response: PlanTaken) => void,
@@ -28345,7 +28364,7 @@ export interface ControlClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: PlanTaken) => void,
   ): ClientUnaryCall;
-  /** A page of a campaign's finished rounds. Hubs of 0.2.0 and older answer UNIMPLEMENTED. */
+  /** A page of a campaign's finished rounds. */
   readRounds(
     request: RoundsRequest,
     callback: (error: ServiceError | null, response: RoundsPage) => void,

@@ -25,6 +25,8 @@ export const PROBLEMS = [
   'AgentUnreachable',
   // The agent rejects the inference request.
   'ModelMismatch',
+  // The hub adds this one; see federation/releases.ts.
+  'ReleaseTooOld',
 ] as const
 
 /** For the models that a collector offers to microcontrollers. */

@@ -1,0 +1,66 @@
+// Runs the real programs of the newest release that is no longer supported.
+import { afterEach, beforeEach, expect, it } from 'vitest'
+
+import { isOlderRelease, OLDEST_SUPPORTED_RELEASE } from '#federation/releases.ts'
+import { ModelState_Phase } from '#federation/wire/generated/tributary.ts'
+import { findStablePort } from '#federation/wire/testing/stable-port.ts'
+
+import { PRESENT, RELEASES, VERSIONS } from '../release.ts'
+import { buildPlan } from '../testing/campaign.ts'
+import { describeRelease } from '../testing/describe-release.ts'
+import { Site } from '../testing/site.ts'
+
+const TOO_OLD = RELEASES.findLast((release) => isOlderRelease(VERSIONS[release], OLDEST_SUPPORTED_RELEASE))!
+const NAMED = expect.stringContaining(`runs release ${VERSIONS[TOO_OLD]}`) as unknown
+
+let site: Site
+
+describeRelease('the programs of release', TOO_OLD, (released) => {
+  beforeEach(async () => {
+    site = await Site.open()
+  })
+  afterEach(async () => {
+    await site.close()
+  })
+
+  it('get no work from an upgraded hub, and the agent keeps its model until it is upgraded', async () => {
+    const port = await findStablePort()
+    const readVersions = async (): Promise<unknown> => {
+      const response = await fetch(`http://127.0.0.1:${port}/v2/models/city.traffic`)
+      return ((await response.json()) as { versions?: string[] }).versions
+    }
+    await site.startHub(released())
+    await site.applyModel()
+    await site.until(async () => (await site.model()).phase === ModelState_Phase.READY, 'admission')
+    await site.startAgent(released(), port)
+    await site.waitForAgent(1)
+
+    await site.startHub(PRESENT)
+    await site.applyModel()
+    const { tiers, round, ...plan } = buildPlan(1, ['edge-a', 'edge-e'])
+    const east = tiers.filter(({ name }) => name === 'east')
+    await site.apply({ ...plan, tiers: east, round: round && { ...round, minimumUpdates: 1 } })
+    await site.startController(released(), 'east')
+    await site.startPod(released(), 'edge-e')
+    const findOldPod = async () => (await site.campaign()).participants.find(({ node }) => node === 'edge-e')
+    await site.until(async () => !!(await findOldPod())?.failureReason, 'the reason of the pod')
+    expect(await findOldPod()).toMatchObject({ failureReason: 'ReleaseTooOld', failureMessage: NAMED })
+
+    await site.startPod(PRESENT, 'edge-a')
+    await site.waitForRound(1)
+    expect(await site.campaign()).toMatchObject({
+      current: { received: 1 },
+      tiers: [{ problemReason: 'ReleaseTooOld', problemMessage: NAMED }],
+    })
+
+    await site.publish(1)
+    await site.until(async () => !!(await site.model()).agents[0]?.failureReason, 'the reason of the agent')
+    const reported = { version: 1, connected: true, failureReason: 'ReleaseTooOld', failureMessage: NAMED }
+    expect((await site.model()).agents).toMatchObject([reported])
+    expect(await readVersions()).toEqual(['1'])
+
+    await site.startAgent(PRESENT, port)
+    await site.waitForAgent(2)
+    expect((await site.model()).agents).toMatchObject([{ failureReason: '' }])
+  })
+})
