@@ -9,7 +9,7 @@ import { run } from '#build/common/run.ts'
 
 import { INSTALL_TIMEOUT_MS, installPackages } from './packages.ts'
 
-/** 0.1.0, the oldest version to upgrade from. */
+/** 0.1.0. */
 export const FIRST_RELEASE = '9a42cf6'
 /** 0.2.0, the last release without privacy, tasks, container trainers and media. */
 export const BEFORE_PRIVACY = '4c8f96b'
@@ -22,7 +22,10 @@ export const WITH_TREES = 'c7fb7791'
 /** 0.6.0, the first release whose sites collect readings. */
 export const WITH_PLANTS = '5eb112271'
 
-/** Every release that must stay compatible, oldest first. Commits identify them, because two of them report 0.2.0. */
+/**
+ * Every release, oldest first. All that they stored must still open.
+ * Commits identify them, because two of them report 0.2.0.
+ */
 export const RELEASES = [
   FIRST_RELEASE,
   BEFORE_PRIVACY,
@@ -42,18 +45,11 @@ export const VERSIONS: Record<Release, string> = {
   [WITH_PLANTS]: '0.6.0',
 }
 
-/** `make test` runs the programs of this release only, and `make faults` runs those of the others. */
+/** The previous release: the only one whose programs must work with today's. */
 export const LAST_RELEASE = RELEASES.at(-1) as Release
 
 export function isBefore(release: Release, other: Release): boolean {
   return RELEASES.indexOf(release) < RELEASES.indexOf(other)
-}
-
-export function parseRelease(argument: string | undefined): Release {
-  const release = RELEASES.find((each) => each === argument)
-  if (!release)
-    throw new Error(`expected one of the releases ${RELEASES.join(', ')}; got ${String(argument)}`)
-  return release
 }
 
 /** Root directory of the current sources. */
@@ -89,8 +85,7 @@ async function buildCommit(commit: string, folder: string): Promise<void> {
   await run('tar', ['-xf', join(tempDir, 'sources.tar'), '-C', tempDir])
   await rm(join(tempDir, 'sources.tar'))
   await installPackages(tempDir)
-  const bundler = findPath(tempDir, 'build/images/bundle.ts', 'e2e/images/bundle.ts')
-  const script = `import { bundleImages } from './${bundler}'; await bundleImages()`
+  const script = "import { bundleImages } from './build/images/bundle.ts'; await bundleImages()"
   await run(process.execPath, ['--input-type=module', '--eval', script], {
     cwd: tempDir,
     timeoutMs: INSTALL_TIMEOUT_MS,
@@ -98,33 +93,9 @@ async function buildCommit(commit: string, folder: string): Promise<void> {
   await rename(tempDir, folder)
 }
 
-/** Today's directories, and their names in 0.4.0 and earlier. */
-const MOVED = {
-  'libraries/util': 'lib',
-  'libraries/data-readers': 'datasets',
-  'libraries/federation': 'federation',
-  'libraries/training': 'training',
-  'libraries/kernels': 'kernels',
-  'cli/libraries': '.',
-  'site-agent': 'site',
-  'edge-agent/model-server': 'edge-agent/server',
-}
-
-/** Returns the absolute path that `sources` has for one of today's paths. */
-export function locate(sources: string, path: string): string {
-  const [current, released] = Object.entries(MOVED).find(([dir]) => `${path}/`.startsWith(`${dir}/`)) ?? []
-  if (!current || !released || existsSync(join(sources, current))) return join(sources, path)
-  return join(sources, released, path.slice(current.length))
-}
-
-/** Finds a file that has moved since 0.2.0. Returns `current` if it exists in `sources`, otherwise `released`. */
-export function findPath(sources: string, current: string, released: string): string {
-  return existsSync(locate(sources, current)) ? current : released
-}
-
 /** Imports a module from `sources`. The type parameter is not checked. */
 export async function importFrom<Module>(sources: string, path: string): Promise<Module> {
-  return (await import(locate(sources, path))) as Module
+  return (await import(join(sources, path))) as Module
 }
 
 export async function readFileAt(commit: string, path: string): Promise<string> {

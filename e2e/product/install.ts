@@ -22,10 +22,6 @@ export interface Release {
   /** A chart directory, archive or oci:// reference. */
   readonly chart: string
   readonly helmFlags?: readonly string[]
-  /** The image tag. Defaults to the tag in the chart. */
-  readonly tag?: string
-  /** If true, running agents are not upgraded. */
-  readonly keepAgents?: boolean
   readonly values?: Readonly<Record<string, unknown>>
   /** Additional chart values under `hub`. They are merged with the hub's address and volume settings. */
   readonly hubValues?: Readonly<Record<string, unknown>>
@@ -44,10 +40,6 @@ export async function installRelease(cluster: Cluster, release: Release): Promis
       ...(!cluster.provisionsVolumes && { persistence: await createHubDirectory(cluster, cloud) }),
       ...release.hubValues,
     },
-    ...(release.tag !== undefined && {
-      image: { operator: { tag: release.tag }, edgeAgent: { tag: release.tag } },
-    }),
-    ...(release.keepAgents && { agent: { updateStrategy: 'OnDelete' } }),
     ...release.values,
   }
   await clearInterruptedInstall(cluster)

@@ -1,5 +1,5 @@
-// Records a release's mid-campaign state and final results: `node e2e/compatibility/folders/main.ts <commit>`. In the
-// snapshot (round 3), zone east has an unsent sum. Zone west and the hub have each accepted one update.
+// Records the previous release's mid-campaign state and final results: `node e2e/compatibility/folders/main.ts`. In
+// the snapshot (round 3), zone east has an unsent sum. Zone west and the hub have each accepted one update.
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -8,7 +8,7 @@ import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 import { run } from '#build/common/run.ts'
 
 import { type Packed, pack } from './packed.ts'
-import { RECORDED, parseRelease, ensureSources } from '../release.ts'
+import { LAST_RELEASE, RECORDED, ensureSources } from '../release.ts'
 import type { Expected } from './recording.ts'
 import {
   NODES,
@@ -21,8 +21,7 @@ import { crashAfter } from '../testing/crash-after.ts'
 import type { Program } from '../testing/program.ts'
 import { Site } from '../testing/site.ts'
 
-const commit = parseRelease(process.argv[2])
-const sources = await ensureSources(commit)
+const sources = await ensureSources(LAST_RELEASE)
 const site = await Site.open()
 try {
   await runFirstRounds()
@@ -120,7 +119,7 @@ async function waitForExit(...programs: readonly Program[]): Promise<void> {
 }
 
 async function writeRecording(parts: Record<string, unknown>): Promise<void> {
-  const folder = join(RECORDED, commit)
+  const folder = join(RECORDED, LAST_RELEASE)
   await mkdir(folder, { recursive: true })
   for (const [name, part] of Object.entries(parts)) {
     const path = join(folder, `${name}.json`)
