@@ -50,9 +50,14 @@ function buildCnn(side: number, metadata: Record<string, string> = {}): Uint8Arr
 const load = createLoad(process.argv[2] ?? '')
 /** Both compilers get the previous release's plans and models, so that a new default is not mistaken for a change. */
 const loadReleased = createLoad(await ensureSources(LAST_RELEASE))
-const { anAssignment, RATE_SPEC } = await loadReleased<typeof Assignments>(
-  'site-agent/testing/assignments.ts',
-)
+const { anAssignment } = await loadReleased<typeof Assignments>('site-agent/testing/assignments.ts')
+
+const ROWS_SPEC = {
+  evaluation: { split: 'Random' },
+  privacy: {
+    guarantee: { type: 'Rows', epsilon: 3, delta: 1e-5, maxRounds: 2, rows: { samplingRate: 0.5 } },
+  },
+}
 
 const fromCorpus = (name: string): Uint8Array => MODELS[name]?.onnx ?? new Uint8Array()
 const withTraining = (settings: object) => ({
@@ -71,7 +76,7 @@ const CASES: Readonly<Record<string, [model: Uint8Array, spec: object]>> = {
   'class weights': [DENSE, withTraining({ classWeights: 'Balanced' })],
   adapters: [DENSE, withTraining({ adapters: { type: 'LoRA', rank: 1 } })],
   'a step for the GPU': [DENSE, withTraining({ device: 'Auto' })],
-  'a Rows guarantee': [DENSE, { ...withTraining({}), ...RATE_SPEC }],
+  'a Rows guarantee': [DENSE, { ...withTraining({}), ...ROWS_SPEC }],
   'a personal model': [
     DENSE,
     { ...withTraining({}), personalization: { type: 'Ditto', ditto: { lambda: 0.1 } } },

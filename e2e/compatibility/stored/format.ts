@@ -13,6 +13,8 @@ export interface Format {
   readonly write: (load: Load, folder: string) => Promise<void>
   /** Returns all that the loaded reader finds in the sample, as JSON values. */
   readonly read: (load: Load, folder: string) => Promise<unknown>
+  /** Returns what today's reader must find, if a documented change makes that differ from the recorded values. */
+  readonly amend?: (found: unknown, folder: string) => Promise<unknown>
   /** The relative difference that is allowed in numbers. By default they must be equal. */
   readonly tolerance?: number
 }

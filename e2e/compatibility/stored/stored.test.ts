@@ -28,12 +28,13 @@ describe.each(RELEASES.filter((each) => each !== FIRST_RELEASE))('files stored b
 
   it.each(Object.entries(getFormats(release)))(
     'reads %s without losing data',
-    async (name, { read, tolerance = 0 }) => {
+    async (name, { read, amend, tolerance = 0 }) => {
       const { files = {}, found } = recording[name] ?? {}
       expect(found).toBeDefined()
       await using folder = await mkdtempDisposable(join(tmpdir(), 'tributary-stored-'))
       await unpack(files, folder.path)
-      expect(compare(found, await read(load, folder.path), 'found', tolerance)).toEqual([])
+      const expected = amend ? await amend(found, folder.path) : found
+      expect(compare(expected, await read(load, folder.path), 'found', tolerance)).toEqual([])
     },
   )
 })

@@ -196,6 +196,17 @@ async function readReview(load: Load, folder: string): Promise<object> {
   return found
 }
 
+/** A site refuses a campaign with `minRows`, even if its owner has approved it. */
+async function refuseMinRows(found: unknown, folder: string): Promise<object> {
+  const refused = (await readAssignments(folder)).filter(({ terms }) =>
+    JSON.stringify(terms).includes('minRows'),
+  )
+  return {
+    ...(found as object),
+    ...Object.fromEntries(refused.map(({ uid }) => [uid, { state: 'Refused' }])),
+  }
+}
+
 export function describePolicies(policies: Readonly<Record<string, object>>): Format {
   return {
     write: async (_load, folder) => {
@@ -220,7 +231,11 @@ export function describeReviews(reviews: Readonly<Record<string, Review>>): Form
   return Object.fromEntries(
     Object.entries(reviews).map(([name, review]): [string, Format] => [
       `a site's decisions with ${name}`,
-      { write: async (load, folder) => await writeReview(load, folder, review), read: readReview },
+      {
+        write: async (load, folder) => await writeReview(load, folder, review),
+        read: readReview,
+        amend: refuseMinRows,
+      },
     ]),
   )
 }

@@ -13,10 +13,15 @@ const GUARANTEE = { epsilon: 3, delta: 1e-5, maxRounds: 2 }
 const TASK = { rounds: undefined, training: undefined }
 const COLUMNS = [{ name: 'age', binEdges: [0, 50, 100] }]
 
-/** Changes to the spec of a FederatedRound. None uses a field that 0.4.0 lacks. */
+const withRows = (rows: object) => ({
+  evaluation: { split: 'Random' },
+  privacy: { guarantee: { type: 'Rows', ...GUARANTEE, rows } },
+})
+
+/** Changes to the spec of a FederatedRound. In the recordings of 0.4.0 and 0.5.0, `rows` has `minRows` instead. */
 const SPECS = {
   plain: {},
-  rows: { privacy: { guarantee: { type: 'Rows', ...GUARANTEE, rows: { minRows: 100 } } } },
+  rows: withRows({ samplingRate: 0.25 }),
   nodes: {
     aggregation: { clipping: { type: 'Adaptive' } },
     privacy: { guarantee: { type: 'Nodes', ...GUARANTEE } },
@@ -35,10 +40,6 @@ const SPECS = {
   },
 }
 
-const withRows = (rows: object) => ({
-  evaluation: { split: 'Random' },
-  privacy: { guarantee: { type: 'Rows', ...GUARANTEE, rows } },
-})
 const withTrees = (histograms: string) => ({
   completion: { minUpdates: 5 },
   trainer: { type: 'Trees', trees: { histograms, depth: 2 } },
