@@ -191,7 +191,6 @@ export const RELIABILITY: Page = {
         'Under continuous requests, a normal campaign is followed by one that needs more memory than the node has. Then the agents ' +
         'are upgraded with the chart’s commands for zones.',
     },
-    'older-agents': { text: 'The current operator and hub roll out and pin versions on 0.1.0 agents.' },
     rotation: {
       text:
         "The signing key and the hub's CA rotate during a campaign and under requests. Of three nodes, one is cut off " +
