@@ -67,14 +67,9 @@ export class NodeView {
     const { recovery } = this.#context
     const models = new Map(desired.map((model) => [modelKey(model), model]))
     const installed = this.#listInstalled()
-    const withheld = new Set<string>()
-    for (const key of models.keys()) {
-      const model = recovery.getActiveModel(key)
-      if (checkRelease('agent', release, model?.plan.need)) withheld.add(key)
-      // Do not install a model from hub state that may be stale, or on an agent that would ignore one of its fields.
-      const isUnsafe = withheld.has(key) || model?.isFrozen || model?.mayBeOutdated
-      if (isUnsafe && !installed.has(key)) models.delete(key)
-    }
+    const withheld = this.#listWithheld([...models.keys()], release)
+    for (const key of models.keys())
+      if (!installed.has(key) && !this.#mayInstall(key, withheld)) models.delete(key)
     for (const [key, each] of installed) {
       const model = recovery.getActiveModel(key)
       const { isInGracePeriod } = recovery
@@ -90,6 +85,20 @@ export class NodeView {
       else if (model?.isFrozen) models.delete(key)
     }
     return [...models.values()]
+  }
+
+  /** Returns the models with a field that an agent of this release would ignore. */
+  #listWithheld(keys: readonly string[], release: string): ReadonlySet<string> {
+    const { recovery } = this.#context
+    return new Set(
+      keys.filter((key) => checkRelease('agent', release, recovery.getActiveModel(key)?.plan.need)),
+    )
+  }
+
+  /** A model is not installed from hub state that may be stale. */
+  #mayInstall(key: string, withheld: ReadonlySet<string>): boolean {
+    const model = this.#context.recovery.getActiveModel(key)
+    return !withheld.has(key) && !model?.isFrozen && !model?.mayBeOutdated
   }
 
   #markStranded(model: Model, { stored, version }: Installed, verdict: GuardDecision): void {

@@ -51,6 +51,6 @@ export function buildOffersStatus(
   { spec, status }: DeviceProfile,
   { hub }: CollectionView,
 ): Pick<DeviceProfileStatus, 'offeredVersions'> {
-  const offeredVersions = hub?.kind === 'known' ? hub.state?.offers?.versions : status?.offeredVersions
+  const offeredVersions = hub?.kind === 'known' ? hub.state.offers?.versions : status?.offeredVersions
   return spec.microcontrollers && offeredVersions?.length ? { offeredVersions } : {}
 }

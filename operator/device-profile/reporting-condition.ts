@@ -122,7 +122,7 @@ export function buildTwinsStatus(
 ): Pick<DeviceProfileStatus, 'twins'> {
   const { hub } = collection ?? {}
   if (hub && hub.kind !== 'known') return status?.twins ? { twins: status.twins } : {}
-  const state = hub?.state?.twins
+  const state = hub?.state.twins
   if (!state || (state.planDigest === '' && listReports(spec).length === 0)) return {}
   const { total, stale, predicted, silentNodes, dropped } = state
   return {

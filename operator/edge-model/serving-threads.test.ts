@@ -15,12 +15,12 @@ it.each([
     want: { status: 'True', message: '1 of 1 agents with a loaded version have threads: 2' },
   },
   {
-    name: 'names an older agent, which reports no threads',
+    name: 'names an agent that has only one thread',
     threads: 2,
     agents: [A, { node: 'b', version: 1 }],
     want: { status: 'False', reason: 'ThreadsDiffer', message: expect.stringContaining('b has 1') as string },
   },
-])('ThreadsApplied $name', ({ threads, agents = [], want }) => {
+])('ThreadsApplied $name', ({ threads, agents, want }) => {
   const model = { spec: { serving: { nodeSelector: {}, threads } } } as Observation['model']
   const hub = { kind: 'known', state: ModelState.fromPartial({ agents }) } as const
   expect(buildThreadsConditions({ model, hub }, [aNode('a'), aNode('b')])).toMatchObject(want ? [want] : [])
