@@ -15,7 +15,7 @@ export function planTwins(
   nodes: readonly NodeView[],
   collection: CollectionView | undefined,
 ): TwinPlan | undefined {
-  const known = collection?.hub?.kind === 'known' ? collection.hub.state?.twins : undefined
+  const known = collection?.hub?.kind === 'known' ? collection.hub.state.twins : undefined
   if (!known) return undefined
   const plan = buildTwinPlan(profile, nodes)
   return plan.digest === known.planDigest ? undefined : plan
