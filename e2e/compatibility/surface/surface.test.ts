@@ -1,4 +1,5 @@
-// Manifests, chart values and names that worked with the previous release must still work.
+// Manifests, chart values and names that worked with the previous release must still work. A name may go
+// only if the changelog announces that.
 // Record that release with `node e2e/compatibility/surface/main.ts`.
 import { readFile } from 'node:fs/promises'
 
@@ -14,9 +15,11 @@ beforeAll(async () => {
   present = await readSurface(PRESENT)
 })
 
-/** Returns the removed names, so that a failure lists only those. */
+const [, unreleased = ''] = (await readFile(`${PRESENT}/CHANGELOG.md`, 'utf8')).split(/^## /m)
+
+/** Returns the names that were removed without a word in the changelog's unreleased section. */
 const missing = (before: readonly string[], now: readonly string[]): string[] =>
-  before.filter((name) => !now.includes(name))
+  before.filter((name) => !now.includes(name) && !unreleased.includes(`\`${name}\``))
 
 describe('the public API of the previous release', () => {
   let released: Surface
@@ -52,9 +55,7 @@ describe('the public API of the previous release', () => {
   })
 
   it('keeps every metric name', () => {
-    // The changelog has the upgrade step for each of these.
-    const removed = ['tributary_hub_rounds']
-    expect(missing(released.names.metrics, [...present.names.metrics, ...removed])).toEqual([])
+    expect(missing(released.names.metrics, present.names.metrics)).toEqual([])
   })
 
   it('keeps every command-line flag', () => {
