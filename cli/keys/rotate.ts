@@ -4,13 +4,14 @@ import { sanitize } from '#insights/sanitize.ts'
 import { readBounded } from '#util/files/bounded.ts'
 import * as keyring from '#operator/bootstrap/keyring.ts'
 import { requireSecret, writeSecret } from '#operator/bootstrap/trust.ts'
-import { edgeModels } from '#operator/runtime/custom-resources.ts'
+import { edgeModels, sites } from '#operator/runtime/custom-resources.ts'
 import type { ConnectionFlags } from '../cluster/connection.ts'
 import { ClusterReader } from '../cluster/reader.ts'
 import { findSystemNamespace } from '../cluster/system.ts'
 import { describeGaps, type Gap, isRotating, type StoredKey } from './gaps.ts'
 import { type Installation, readFleet, readKey, requestReport, withSubject } from './installation.ts'
 import { planAddition, planReplacement } from './new-key.ts'
+import { describeOldAgents } from './old-agents.ts'
 import { describeKeys } from './status.ts'
 
 export interface RotateFlags extends ConnectionFlags {
@@ -69,6 +70,8 @@ async function start(rotation: Rotation): Promise<void> {
   const { client, names, from, compromised } = rotation
   if (from !== undefined && names.length > 1)
     throw new Error('--from gives one key; name only signing or hub')
+  const models = names.includes('signing') ? await client.listAll(edgeModels) : []
+  if (models.length > 0) await checkOldAgents(rotation, models)
   // No Secret is written unless all new keys are usable.
   const changes = new Map<StoredKey, keyring.Entries | undefined>()
   for (const key of await readKeys(rotation)) changes.set(key, await planNewKey(rotation, key))
@@ -76,8 +79,17 @@ async function start(rotation: Rotation): Promise<void> {
     if (entries) await write(rotation, key, entries, compromised ? 'replaced all keys with' : 'added')
     else print(`${key.name}: continuing the rotation to ${getNewestId(key)}; no other key is added`)
   }
-  const models = names.includes('signing') ? await client.listAll(edgeModels) : []
   if (models.some(({ spec }) => spec.publishTo)) print(EXPORTS)
+}
+
+async function checkOldAgents(
+  { client, force, compromised }: Rotation,
+  models: Parameters<typeof describeOldAgents>[0],
+): Promise<void> {
+  const problem = describeOldAgents(models, await client.listAll(sites))
+  if (problem === undefined) return
+  if (!force && !compromised) throw new Error(`${problem}; upgrade them first, or accept that with --force`)
+  print(`signing: ${problem}; upgrade them`)
 }
 
 async function write({ client }: Rotation, key: StoredKey, entries: keyring.Entries, done: string) {
