@@ -97,7 +97,13 @@ class AgentSession implements Listener<AgentReport>, AgentStream {
     if (!this.#report) return false
     fleet.report(this.#node, this.#report, this.#reportedMs)
     const { release } = this.#report
-    if (checkRelease('agent', release)) return false
+    const tooOld = checkRelease('agent', release)
+    if (tooOld) {
+      // An upload request travels with the list, so fail it. That asks the next node, so it must not happen in this call.
+      if (this.#view.upload)
+        queueMicrotask(() => this.#context.recovery.finishUpload(this.#node, tooOld.message))
+      return false
+    }
     const models = this.#view.guard(fleet.getDesired(this.#node).filter(this.#mayReach), release)
     if (!models) return false
     const { upload } = this.#view

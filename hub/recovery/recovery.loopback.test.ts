@@ -1,6 +1,7 @@
 // Recovery after the hub loses data or EdgeModels get new UIDs. The fake nodes install whatever the hub sends.
 import { generateKeyPairSync } from 'node:crypto'
 import { afterEach, describe, expect, it } from 'vitest'
+import { RELEASE } from '#federation/releases.ts'
 import { findSigner } from '#federation/artifact/dsse.ts'
 import { MODEL } from '#federation/coordinator/testing/plans.ts'
 import { computeDigest } from '#util/digest.ts'
@@ -80,6 +81,20 @@ describe('recovery from an empty volume', () => {
     await fleet.waitUntilServing(1)
     expect((await fleet.state()).history).toMatchObject({ highestVersion: 2, lostVersions: [2] })
     expect(await fleet.train()).toBe(3)
+  })
+
+  it('tells the user to upgrade an agent that is too old to upload, and recovers after that', async () => {
+    fleet = await TestFleet.start()
+    for (const node of fleet.nodes) node.release = '0.5.0'
+    await fleet.restore()
+    await fleet.apply()
+    await fleet.waitFor(/an upload failed \(\w: the agent runs release 0.5.0/)
+    expect(served()).toEqual(onBoth(1, 2))
+    fleet.nodes[1].disconnect()
+    fleet.nodes[1].release = RELEASE
+    fleet.nodes[1].connect()
+    await fleet.applyUntilReady()
+    expect(await versions()).toContain(2)
   })
 
   it('rejects a corrupt upload and requests the file from another node', async () => {

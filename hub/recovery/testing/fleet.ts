@@ -35,8 +35,9 @@ export class TestNode {
   /** Every version served so far, in order; 0 means none. */
   readonly served: number[] = []
   stored: Stored[] = []
-  /** Set to false to simulate a 0.2.0 agent. */
+  /** If false, the node reports no stored versions, as if none had a valid signature. */
   canUpload = true
+  release = RELEASE
   corruptsUploads = false
   messages = 0
   readonly #scenario: Scenario
@@ -116,7 +117,7 @@ export class TestNode {
       }
     })
     const stored = this.canUpload ? { envelopes: this.stored.map(({ envelope }) => envelope) } : undefined
-    this.#stream?.write({ softwareVersion: RELEASE, models, stored })
+    this.#stream?.write({ softwareVersion: this.release, models, stored })
   }
 }
 
