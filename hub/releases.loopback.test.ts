@@ -68,6 +68,7 @@ describe('an agent', () => {
     report(release)
     return {
       report,
+      desired,
       listVersions: () => desired.map((message) => message.models.map(({ version }) => version)),
     }
   }
@@ -91,11 +92,12 @@ describe('an agent', () => {
   })
 
   it("that would ignore a model's field keeps its version of that model, or gets none", async () => {
-    await scenario.applyModel(modelPlan({ need }))
+    await scenario.applyModel(modelPlan({ need, threads: 2 }))
     await scenario.publishNext()
     const agents = [follow('a', OLDEST, [await describeFirstVersion()]), follow('b', OLDEST)]
     await until(() => agents.every((agent) => agent.listVersions().length > 0))
     expect(agents.map((agent) => agent.listVersions())).toEqual([[[1]], [[]]])
+    expect(agents[0]?.desired).toMatchObject([{ models: [{ threads: 2 }] }])
     expect([await getReason('a'), await getReason('b')]).toEqual(['ReleaseTooOld', 'ReleaseTooOld'])
     await scenario.applyModel(modelPlan())
     await until(() => agents.every((agent) => agent.listVersions().at(-1)?.[0] === 2))

@@ -81,7 +81,9 @@ export class NodeView {
       })
       if (model) this.#markStranded(model, each, verdict)
       if (verdict === 'wait') return undefined
-      if (verdict === 'keep' || withheld.has(key)) models.set(key, keepInstalled(key, each, model))
+      if (withheld.has(key))
+        models.set(key, { ...pickSettings(models.get(key)), ...keepInstalled(key, each, model) })
+      else if (verdict === 'keep') models.set(key, keepInstalled(key, each, model))
       else if (model?.isFrozen) models.delete(key)
     }
     return [...models.values()]
@@ -130,6 +132,15 @@ export class NodeView {
     }
     return new Map([...keys].map((key) => [key, toInstalled(key)]))
   }
+}
+
+/** An agent would reset these settings if they were absent. */
+function pickSettings({
+  threads,
+  createdUnixMs,
+  driftPeriodSeconds,
+}: Partial<Desired> = {}): Partial<Desired> {
+  return { threads, createdUnixMs, driftPeriodSeconds }
 }
 
 function keepInstalled(
