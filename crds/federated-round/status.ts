@@ -185,7 +185,7 @@ export const FederatedRoundStatus = z
       .meta({ maxProperties: 8 })
       .optional()
       .describe(
-        'Maps each reason for leaving nodes out of rounds to the number of such nodes. The reasons are TooSlow, DataAllowanceUsed, LowCharge, OutsideWindow, TooManyRefusals, AwaitingApproval and ReleaseTooOld, SiteRefused.',
+        'Maps each reason for leaving nodes out of rounds to the number of such nodes. The reasons are TooSlow, DataAllowanceUsed, LowCharge, OutsideWindow, TooManyRefusals, AwaitingApproval, SiteRefused and ReleaseTooOld.',
       ),
     survey: SurveyStatus.optional(),
     data: DataStatus.optional(),

@@ -4766,8 +4766,8 @@ spec:
                       - message
                 excluded:
                   description: Maps each reason for leaving nodes out of rounds to the number of such nodes. The reasons are
-                    TooSlow, DataAllowanceUsed, LowCharge, OutsideWindow, TooManyRefusals, AwaitingApproval
-                    and ReleaseTooOld, SiteRefused.
+                    TooSlow, DataAllowanceUsed, LowCharge, OutsideWindow, TooManyRefusals, AwaitingApproval,
+                    SiteRefused and ReleaseTooOld.
                   type: object
                   additionalProperties:
                     type: integer
