@@ -258,7 +258,7 @@ export const WARNINGS = {
     message: (fields: readonly string[]) => `${fields.join(', ')} changed after the campaign had ended`,
     advice: warning(
       'The campaign was edited after it had ended. An ended campaign never runs again, so the edit has no effect.',
-      'To run with the fields that the message names, delete the FederatedRound and apply it again, or apply it under another name. Otherwise, undo the edit.',
+      'To run with the fields that the message names, delete the FederatedRound and apply it again, or apply it under another name. Otherwise, undo the edit. If the API server rejects that, follow the upgrade step for EditIgnored in the changelog.',
       EDIT_CAMPAIGN,
     ),
   },
