@@ -103,8 +103,8 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: DECIDE,
-        from: '[...finalizer, ...supported]',
-        to: '[...supported, ...finalizer]',
+        from: '[...finalizer, ...planned]',
+        to: '[...planned, ...finalizer]',
       },
     ],
   },

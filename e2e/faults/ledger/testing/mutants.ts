@@ -15,25 +15,25 @@ export interface Mutant {
 export const HUB_MUTANTS = {
   /** Acknowledges an update without persisting its record. */
   forgetful: {
-    file: '/federation/coordinator/campaign/round.ts',
+    file: '/libraries/federation/coordinator/campaign/round.ts',
     right: `await writeRecord(join(this.uploadDirectory(record.participant), 'update.json'), record)`,
     wrong: '',
   },
   /** Merges one update twice, the second time under another name. */
   repetitive: {
-    file: '/federation/coordinator/merging/merging.ts',
+    file: '/libraries/federation/coordinator/merging/merging.ts',
     right: '    updates,\n    kernels,',
     wrong: "updates: [{ ...updates[0], participant: '0' }, ...updates], kernels,",
   },
   /** Acknowledges a second, different update after accepting a participant's first update. */
   agreeable: {
-    file: '/federation/coordinator/updates/validate-upload.ts',
+    file: '/libraries/federation/coordinator/updates/validate-upload.ts',
     right: 'if (accepted.digest === digest) return true',
     wrong: 'return true',
   },
   /** Acknowledges updates that arrive after the merge. */
   hospitable: {
-    file: '/federation/coordinator/placement.ts',
+    file: '/libraries/federation/coordinator/placement.ts',
     right: 'if (round.isCollecting() || stillAcceptsUpdates(campaign, round)) return',
     wrong: 'return',
   },
@@ -48,7 +48,7 @@ export const CONTROLLER_MUTANTS = {
   },
   /** Ignores uncommitted updates after a restart. Losing committed updates would only hang the round. */
   amnesiac: {
-    file: '/federation/coordinator/campaign/round.ts',
+    file: '/libraries/federation/coordinator/campaign/round.ts',
     right: "await readRecord(join(directory, 'updates', name, 'update.json'), UpdateRecord)",
     wrong:
       "round.commit && (await readRecord(join(directory, 'updates', name, 'update.json'), UpdateRecord))",
