@@ -228,6 +228,7 @@ it('records the status of a campaign with a container trainer, and whether it ke
     node: 'a',
     reason: 'TrainerHung',
     message: 'it hung; see kubectl logs -n city old -c trainer',
+    details: { hasTrainerLog: true },
   }
   const axes = {
     node: { ready: NODES.ready, unreachable: NODES.unreachable },
