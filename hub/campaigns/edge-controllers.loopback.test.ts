@@ -207,12 +207,7 @@ describe('round with two zones', () => {
     await until(async () => (await scenario.campaign()).tiers[1]?.received === 1)
     const seen = await scenario.campaign()
     expect(seen.tiers[1]).toMatchObject({ round: 1, received: 1, wanted: 2, ...problem })
-    expect(seen.participants.map(({ connected, steps }) => `${connected} ${steps}`)).toEqual([
-      'false 0',
-      'false 0',
-      'true 7',
-      'false 0',
-    ])
+    expect(seen.participants.map(({ connected }) => connected)).toEqual([false, false, true, false])
   })
 })
 

@@ -25,11 +25,11 @@ afterEach(async () => {
   for (const close of closing.splice(0).toReversed()) await close()
 })
 
-function connectClient(port: number, authority: string, release = RELEASE): HubClient {
+function connectClient(port: number, authority: string, release?: string): HubClient {
   const readToken = () => Promise.resolve(operatorToken)
   const endpoint = { host: '127.0.0.1', port, authority, readToken }
   const client = createControlClient(
-    { endpoint, release, random: () => 0, onStreamError: () => undefined },
+    { endpoint, ...(release && { release }), random: () => 0, onStreamError: () => undefined },
     () => Date.now(),
   )
   closing.push(() => client.close())

@@ -1,5 +1,6 @@
 // A fuzz target for secure aggregation. Four members are honest up to a random step, in which one of them is not.
 import { ok } from 'node:assert'
+import { RELEASE } from '#federation/releases.ts'
 import { CAMPAIGN } from '#federation/coordinator/testing/plans.ts'
 import { protectedTraining } from '#federation/coordinator/testing/protection.ts'
 import type { Share } from '#federation/privacy/masking/messages.ts'
@@ -75,7 +76,12 @@ export async function fuzzMasking(hub: FuzzedHub, mutator: Mutator): Promise<boo
 
 /** The hub ends a stream at its second hello, and has then handled everything before it. */
 async function flush({ pod }: MaskedMember): Promise<void> {
-  pod.send({ kind: { $case: 'hello', value: ParticipantHello.fromPartial({ campaign: CAMPAIGN }) } })
+  pod.send({
+    kind: {
+      $case: 'hello',
+      value: ParticipantHello.fromPartial({ campaign: CAMPAIGN, softwareVersion: RELEASE }),
+    },
+  })
   await pod.ended
 }
 

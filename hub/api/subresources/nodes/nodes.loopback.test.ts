@@ -300,7 +300,12 @@ describe('the nodes of a campaign', () => {
 describe('the nodes of a model', () => {
   function report(node: string, served: DeepPartial<ServedModel>) {
     const { stream } = scenario.follow(node)
-    stream.write(AgentReport.fromPartial({ models: [{ namespace: 'city', name: 'traffic', ...served }] }))
+    stream.write(
+      AgentReport.fromPartial({
+        softwareVersion: RELEASE,
+        models: [{ namespace: 'city', name: 'traffic', ...served }],
+      }),
+    )
     return stream
   }
 
