@@ -1,9 +1,10 @@
-// A compiler for tests that all use the same model.
+// A compiler for tests that compile the same few models again and again.
 import { readFile } from 'node:fs/promises'
 import type { CompiledTraining, ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { startTestCompiler } from '#hub/testing/compiler.ts'
+import { computeDigest } from '#util/digest.ts'
 
-/** Caches compiled graphs by training configuration across tests. */
+/** Test files share a process, so the key must cover the model and all settings. */
 const compiled = new Map<string, Promise<CompiledTraining>>()
 
 export function startCompiler(own: string): ModelCompiler {
@@ -11,9 +12,10 @@ export function startCompiler(own: string): ModelCompiler {
   return {
     ...compiler,
     compile: async (model, settings, signal) => {
-      const known =
-        compiled.get(settings.configuration) ?? loadIntoMemory(compiler.compile(model, settings, signal))
-      compiled.set(settings.configuration, known)
+      const key = JSON.stringify([computeDigest(await readFile(model)), settings])
+      const known = compiled.getOrInsertComputed(key, () =>
+        loadIntoMemory(compiler.compile(model, settings, signal)),
+      )
       return known
     },
   }
