@@ -57,8 +57,7 @@ export const hubRejected = (
 ): Omit<Row, 'message'> & { message: (cause: string) => string } => ({
   conditions,
   brief: 'the hub rejects this object',
-  message: (cause: string) =>
-    `the hub rejects this object: ${cause}. Undo the last edit`,
+  message: (cause: string) => `the hub rejects this object: ${cause}. Undo the last edit`,
   advice: critical(
     'The hub is running, but rejects this object, so the object makes no progress. Nodes keep serving.',
     "Correct what the message names. If the API server rejects that as immutable, roll Tributary back to the previous release and undo the edit there. Recreating the object also works, but deletes an EdgeModel's versions, so save them with tributary pull. If the spec is right, read the hub's log.",
