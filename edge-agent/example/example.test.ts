@@ -1,6 +1,8 @@
+import { existsSync, rmSync } from 'node:fs'
 import { mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
 import { expect, it, onTestFinished } from 'vitest'
 import { checkPredictions } from './check-predictions.ts'
 import { keepFile } from './keep-file.ts'
@@ -21,9 +23,11 @@ it('keeps a file that all may read, writes it again if it vanishes, and removes 
   const file = join(folder, 'pumps.csv')
   const stop = new AbortController()
   const keeping = keepFile(file, 'rows', stop.signal)
+  // A terminating pod can remove the file as soon as it appears.
+  while (!existsSync(file)) await setImmediate()
+  rmSync(file)
   await expect.poll(() => readFile(file, 'utf8')).toBe('rows')
-  await rm(file)
-  await expect.poll(async () => (await stat(file)).mode & 0o777).toBe(0o644)
+  expect((await stat(file)).mode & 0o777).toBe(0o644)
   stop.abort()
   await keeping
   expect(await readdir(folder)).toEqual([])

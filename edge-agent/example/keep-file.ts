@@ -1,6 +1,5 @@
 // Keeps a file on the node for as long as its pod runs.
-import { access, chmod, rm } from 'node:fs/promises'
-import { writeDurably } from '#util/files/durable.ts'
+import { access, chmod, rename, rm, writeFile } from 'node:fs/promises'
 import { sleepUnlessAborted } from '#util/sleep.ts'
 
 /** How often to check that the file still exists. A terminating pod may remove the file that its successor wrote. */
@@ -12,8 +11,9 @@ const READABLE_BY_ALL = 0o644
 export async function keepFile(file: string, content: string, signal: AbortSignal): Promise<void> {
   const partial = `${file}.partial`
   const write = async (): Promise<void> => {
-    await writeDurably(file, content, partial)
-    await chmod(file, READABLE_BY_ALL)
+    await writeFile(partial, content)
+    await chmod(partial, READABLE_BY_ALL)
+    await rename(partial, file)
   }
   try {
     await write()
@@ -22,6 +22,7 @@ export async function keepFile(file: string, content: string, signal: AbortSigna
       await sleepUnlessAborted(CHECK_MS, signal)
     }
   } finally {
-    await Promise.all([file, partial].map((each) => rm(each, { force: true })))
+    // The partial file may be the successor's, and the next write replaces it anyway.
+    await rm(file, { force: true })
   }
 }
