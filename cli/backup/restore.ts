@@ -1,12 +1,12 @@
 // `tributary restore`. It changes nothing until the whole backup is verified, and every step can be repeated. The hub
 // stays stopped until the accounts and objects are back, so it cannot release a round that no budget has counted.
+import { isOlderRelease } from '#federation/releases.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import { type KubeObject, toKey } from '#operator/kube/types.ts'
 import { sumBy } from '#util/sum.ts'
 import { formatBytes } from '#util/text/bytes.ts'
 import { formatList } from '#util/text/shorten.ts'
 import { ClusterReader } from '../cluster/reader.ts'
-import { isNewer } from '../cluster/releases.ts'
 import { askOnTerminal } from '../init/question.ts'
 import { ignoreClosedPipe } from '../output/print.ts'
 import * as chart from './installation.ts'
@@ -105,11 +105,8 @@ async function restoreKeysFirst(
   print('Restored the keys. Install the chart, and then restore the rest.')
 }
 
-/** Ignores suffixes such as -rc.1. */
-export function isNewerRelease(release: string, installed: string): boolean {
-  const [first = '', second = ''] = [release, installed].map((version) => /\d+\.\d+\.\d+/.exec(version)?.[0])
-  return second !== '' && isNewer(first, second)
-}
+export const isNewerRelease = (release: string, installed: string): boolean =>
+  installed !== '' && isOlderRelease(installed, release)
 
 async function planRestore(
   installation: chart.HubInstallation,
