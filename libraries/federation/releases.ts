@@ -36,15 +36,16 @@ export function isOlderRelease(release: string, other: string): boolean {
 
 /**
  * Returns why a program gets no work, or undefined if its release is new enough.
+ * @param release undefined if the program has not reported yet, so that nothing is known against it
  * @param need set if the work uses a field that the oldest supported release would ignore
  */
 export function checkRelease(
   program: keyof typeof REMEDIES,
-  release: string,
+  release: string | undefined,
   need?: ReleaseNeed,
 ): ReleaseProblem | undefined {
   const needed = need?.release ?? OLDEST_SUPPORTED_RELEASE
-  if (release === RELEASE || !isOlderRelease(release, needed)) return undefined
+  if (release === undefined || release === RELEASE || !isOlderRelease(release, needed)) return undefined
   const number = findNumber(release)
   const found = number === undefined ? 'an unknown release' : `release ${number}`
   const lack = `${need?.field ?? `release ${RELEASE}`} needs ${needed} or newer`

@@ -51,10 +51,8 @@ export function decideSite(observed: SiteObservation): Outcome<SiteStatus, SiteA
   }
 }
 
-function checkSiteRelease({ site, report }: SiteObservation): ReleaseProblem | undefined {
-  const release = report?.softwareVersion ?? site.status?.version
-  return release === undefined ? undefined : checkRelease('site', release)
-}
+const checkSiteRelease = ({ site, report }: SiteObservation): ReleaseProblem | undefined =>
+  checkRelease('site', report?.softwareVersion ?? site.status?.version)
 
 function buildStatus(observed: SiteObservation, assignments: readonly SiteAssignment[]): SiteStatus {
   const { site, report, now } = observed

@@ -1,7 +1,8 @@
 // Combines the evaluators' scores of a round, and their scores of the base version on the same samples.
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
-import { checkEvaluatorRelease, getEvaluators } from '#federation/coordinator/campaign/awaited-scores.ts'
+import { getEvaluators } from '#federation/coordinator/campaign/awaited-scores.ts'
+import { checkPodRelease } from '#federation/coordinator/campaign/pod-release.ts'
 import type { ParticipationRecord } from '#federation/coordinator/store/results.ts'
 import type { ScoreFiles, ScoreRecord } from '#federation/coordinator/store/scores.ts'
 import { findNewestResults } from '#federation/coordinator/summary/finished-rounds.ts'
@@ -102,7 +103,7 @@ function explainRound(campaign: Campaign, round: Round, node: string): Cause | u
 /** A trainer that hangs on the base version never gets to the round. */
 function explainSilence(campaign: Campaign, round: Round, node: string): Cause {
   const { failure } = campaign.baseScores.records.get(node) ?? {}
-  return checkEvaluatorRelease(campaign, node) ?? (failure?.round === round.number ? failure : NO_SCORE)
+  return checkPodRelease(campaign, node) ?? (failure?.round === round.number ? failure : NO_SCORE)
 }
 
 function explainBase({ start, baseScores }: Campaign, node: string): Cause | undefined {

@@ -1,5 +1,5 @@
 // What a campaign makes of the answers of its sites. Pure.
-import { checkRelease, type ReleaseProblem } from '#federation/releases.ts'
+import { checkRelease } from '#federation/releases.ts'
 import { findSiteCampaign, listSites } from '#operator/runtime/sites.ts'
 import { type FederatedRound, type NodeView, type PodView, isReady } from '#operator/runtime/types.ts'
 import type { Certifier } from '../certificates/certifier.ts'
@@ -36,9 +36,6 @@ export function toSitePod(
   }
 }
 
-const checkSiteRelease = ({ site }: NodeView): ReleaseProblem | undefined =>
-  site?.release === undefined ? undefined : checkRelease('site', site.release)
-
 /** Returns why the node is not asked, if it is a site that is too old or has not accepted the campaign. */
 export function checkConsent(
   campaign: FederatedRound,
@@ -47,7 +44,7 @@ export function checkConsent(
   | { reason: 'SiteRefused' | 'AwaitingApproval' | 'ReleaseTooOld'; message: string; untilMs?: number }
   | undefined {
   if (!node.site) return undefined
-  const tooOld = checkSiteRelease(node)
+  const tooOld = checkRelease('site', node.site.release)
   if (tooOld) return { ...tooOld, untilMs: Infinity }
   const { state = 'Offered', message = '' } = findSiteCampaign(node, campaign) ?? {}
   if (state === 'Accepted') return undefined
@@ -67,6 +64,6 @@ export function listReviews(observed: Observation): { name: string; untilMs: num
     const untilMs = (since ? Date.parse(since) : campaign.createdAt) + REVIEW_MS
     const isAwaited =
       state === 'Offered' && now < untilMs && isReady(node) && findPodCandidate(observed, node.name)
-    return isAwaited && !checkSiteRelease(node) ? { name: node.name, untilMs } : []
+    return isAwaited && !checkRelease('site', node.site?.release) ? { name: node.name, untilMs } : []
   })
 }

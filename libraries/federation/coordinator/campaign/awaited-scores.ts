@@ -1,8 +1,8 @@
 // Which of the nodes that only evaluate a round waits for, and how long.
-import { checkRelease, type ReleaseProblem } from '#federation/releases.ts'
 import { memoize } from '#util/memoize.ts'
 import { type CheckedCampaignPlan, isLastRound } from '../plan/plan.ts'
 import type { Campaign } from './campaign.ts'
+import { checkPodRelease } from './pod-release.ts'
 import type { Round } from './round.ts'
 
 export const getEvaluators = memoize(
@@ -10,17 +10,9 @@ export const getEvaluators = memoize(
     new Set(evaluators?.nodes.map(({ node }) => node).sort()),
 )
 
-export function checkEvaluatorRelease(
-  { plan, presence }: Campaign,
-  node: string,
-): ReleaseProblem | undefined {
-  const pod = presence.unusualPods.get(node)
-  return pod && checkRelease('training pod', pod.release, plan.need)
-}
-
 /** Whether the node's pod is too old, or does not know its role, so that it would evaluate as a participant does. */
 export const isOutdatedEvaluator = (campaign: Campaign, node: string): boolean =>
-  campaign.presence.get(node).isParticipant === true || checkEvaluatorRelease(campaign, node) !== undefined
+  campaign.presence.get(node).isParticipant === true || checkPodRelease(campaign, node) !== undefined
 
 export function awaitsScore({ plan }: Campaign, round: Round, node: string): boolean {
   return getEvaluators(plan).has(node) && !!round.result && !round.closed && !round.scores.records.has(node)

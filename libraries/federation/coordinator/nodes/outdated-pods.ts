@@ -1,8 +1,8 @@
 // A pod gets no work if its release is too old or its privacy settings are not the campaign's. Such a pod fails in every
 // attempt, so that no round waits for it.
-import { checkRelease } from '#federation/releases.ts'
 import type { ParticipantFailure } from '#federation/wire/generated/tributary.ts'
 import type { Campaign } from '../campaign/campaign.ts'
+import { checkPodRelease } from '../campaign/pod-release.ts'
 import type { Round } from '../campaign/round.ts'
 import { recordFailure } from './node-reports.ts'
 
@@ -14,15 +14,11 @@ const OTHER_PROTECTION = {
 
 /** Returns why the node's connected pod gets no work. */
 export function findObstacle(
-  { plan, presence }: Campaign,
+  campaign: Campaign,
   node: string,
 ): Omit<ParticipantFailure, 'round'> | undefined {
-  const pod = presence.unusualPods.get(node)
-  if (!pod) return undefined
-  return (
-    checkRelease('training pod', pod.release, plan.need) ??
-    (pod.lacksProtection ? OTHER_PROTECTION : undefined)
-  )
+  const lacksProtection = campaign.presence.unusualPods.get(node)?.lacksProtection
+  return checkPodRelease(campaign, node) ?? (lacksProtection ? OTHER_PROTECTION : undefined)
 }
 
 export async function failOutdatedPods(campaign: Campaign): Promise<void> {
