@@ -1,7 +1,6 @@
 // The gRPC service for sites. It relays the operator's documents, and adds the model of each assigned campaign.
 import { isDeepStrictEqual } from 'node:util'
 import type { ServerDuplexStream } from '@grpc/grpc-js'
-import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import { recordFailure } from '#federation/coordinator/nodes/node-reports.ts'
 import { type CallContext, endWithError } from '#federation/coordinator/server/grpc.ts'
@@ -160,14 +159,8 @@ class SiteSession implements Listener<SiteMessage> {
     const campaign = this.#context.campaigns.get(uid)
     if (state === 'Accepted' || !campaign?.current || !namespaces.includes(campaign.plan.namespace)) return
     const reason = state === 'Refused' ? 'SiteRefused' : state
-    if (isAwaited(campaign.current, name)) await recordFailure(campaign, name, { round: 0, reason, message })
+    if (campaign.current.awaits(name)) await recordFailure(campaign, name, { round: 0, reason, message })
     else if (awaitsScore(campaign, campaign.current, name))
       await recordScoreFailure(campaign, name, { round: campaign.current.number, reason, message })
   }
-}
-
-function isAwaited(round: Round, node: string): boolean {
-  if (round.closed) return false
-  if (round.result) return round.awaitsEvaluation(node)
-  return round.isCollecting() && round.isChosen(node) && !round.updates.has(node) && !round.getFailure(node)
 }

@@ -266,6 +266,14 @@ export class Round {
     return includes(this.result?.evaluators, participant) && !this.#hasAnswered(participant)
   }
 
+  /** Whether the round still waits for the participant's update or evaluation. */
+  awaits(participant: string): boolean {
+    if (this.closed) return false
+    if (!this.isCollecting()) return this.awaitsEvaluation(participant)
+    const hasAnswered = this.updates.has(participant) || this.evaluations.has(participant)
+    return this.isChosen(participant) && !hasAnswered && !this.getFailure(participant)
+  }
+
   #hasAnswered(participant: string): boolean {
     const failure = this.failures.get(participant)
     return this.evaluations.has(participant) || failure?.during === 'evaluation' || !!failure?.evaluation

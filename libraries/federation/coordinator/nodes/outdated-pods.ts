@@ -3,7 +3,6 @@
 import type { ParticipantFailure } from '#federation/wire/generated/tributary.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import { checkPodRelease } from '../campaign/pod-release.ts'
-import type { Round } from '../campaign/round.ts'
 import { recordFailure } from './node-reports.ts'
 
 const OTHER_PROTECTION = {
@@ -25,13 +24,7 @@ export async function failOutdatedPods(campaign: Campaign): Promise<void> {
   const { current, presence } = campaign
   if (!current) return
   for (const node of presence.unusualPods.keys()) {
-    const failure = isAwaited(current, node) && findObstacle(campaign, node)
+    const failure = current.awaits(node) && findObstacle(campaign, node)
     if (failure) await recordFailure(campaign, node, { round: current.number, ...failure })
   }
-}
-
-function isAwaited(round: Round, node: string): boolean {
-  if (!round.isCollecting()) return !round.closed && round.awaitsEvaluation(node)
-  const hasAnswered = round.getFailure(node) ?? (round.evaluations.has(node) || round.updates.has(node))
-  return round.isChosen(node) && !hasAnswered
 }
