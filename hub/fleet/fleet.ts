@@ -47,6 +47,11 @@ function withProblem(served: ServedModel | undefined, { reason, message }: Relea
   }
 }
 
+/** An upgraded agent reports nothing about a model that it has not installed, so this report replaces its problem. */
+function clearOldProblem({ agents }: Model, node: string): ServedModel | undefined {
+  return agents.of(node).record?.failureReason === RELEASE_TOO_OLD ? ServedModel.create() : undefined
+}
+
 export class Fleet {
   readonly #context: FleetContext
   readonly #connected = new Set<string>()
@@ -121,9 +126,7 @@ export class Fleet {
     for (const model of this.#getModels(node)) {
       const problem = checkRelease('agent', release, model.plan.need)
       const found = served.find(({ namespace, name }) => isNamed(model, namespace, name))
-      // An upgraded agent reports nothing about a model that it has not installed, so its old problem is cleared here.
-      const wasTooOld = model.agents.of(node).record?.failureReason === RELEASE_TOO_OLD
-      const report = problem ? withProblem(found, problem) : (found ?? (wasTooOld && ServedModel.create()))
+      const report = problem ? withProblem(found, problem) : (found ?? clearOldProblem(model, node))
       if (!model.isActive || !report) continue
       const { namespace: _namespace, name: _name, details, ...loaded } = report
       const change = model.agents.report({ node, ...loaded, lastReportMs }, details)
