@@ -35,26 +35,35 @@ export const LabelSelectorRequirement = z
     ),
   )
 
-export const LabelSelector = z.object({
-  matchLabels: z
-    .record(z.string().max(317), LabelValue)
-    .meta({
-      maxProperties: 64,
-      ...validations(
-        rule(
-          `self.all(key, size(key) <= 317 && key.matches(r'${LABEL_KEY.source}'))`,
-          'every key must be a label key such as site or example.com/site',
+/**
+ * Server-side apply replaces such an object as a whole. If it merges an object and the last key goes, it produces null
+ * and rejects that, so a manifest could not return to `{}` (kubernetes/kubernetes#135841). Avoid it on an object
+ * with several defaults: a manifest that omits them would conflict with the stored object after a restore.
+ */
+export const ATOMIC = { 'x-kubernetes-map-type': 'atomic' }
+
+export const LabelSelector = z
+  .object({
+    matchLabels: z
+      .record(z.string().max(317), LabelValue)
+      .meta({
+        maxProperties: 64,
+        ...validations(
+          rule(
+            `self.all(key, size(key) <= 317 && key.matches(r'${LABEL_KEY.source}'))`,
+            'every key must be a label key such as site or example.com/site',
+          ),
         ),
-      ),
-    })
-    .optional()
-    .describe('Labels that a node must have, with these values.'),
-  matchExpressions: z
-    .array(LabelSelectorRequirement)
-    .max(32)
-    .optional()
-    .describe('Requirements that a node must all meet.'),
-})
+      })
+      .optional()
+      .describe('Labels that a node must have, with these values.'),
+    matchExpressions: z
+      .array(LabelSelectorRequirement)
+      .max(32)
+      .optional()
+      .describe('Requirements that a node must all meet.'),
+  })
+  .meta(ATOMIC)
 export type LabelSelector = z.infer<typeof LabelSelector>
 
 export const Condition = z.object({
@@ -176,7 +185,7 @@ export const ResourceRequirements = z
     requests: ResourceList.optional().describe('Guaranteed resources, such as cpu: 500m, memory: 256Mi.'),
     limits: ResourceList.optional().describe('Maximum resources allowed.'),
   })
-  .meta(validations(withinLimit('cpu'), withinLimit('memory')))
+  .meta({ ...ATOMIC, ...validations(withinLimit('cpu'), withinLimit('memory')) })
 export type ResourceRequirements = z.infer<typeof ResourceRequirements>
 
 /** An absolute host path without hidden or parent directory segments. */

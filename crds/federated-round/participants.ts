@@ -1,6 +1,6 @@
 // spec.participants of a FederatedRound: which nodes are asked, and when. operator/federated-round/planner applies it.
 import * as z from 'zod'
-import { LabelSelector, ObjectName } from '../common/kubernetes.ts'
+import { ATOMIC, LabelSelector, ObjectName } from '../common/kubernetes.ts'
 import { patternString, rule, validations, type Rule } from '../common/rules.ts'
 import { TimeWindow } from '../common/time-window.ts'
 import { strategyType } from './aggregation.ts'
@@ -15,6 +15,7 @@ const Selection = z
         'Random: every node has the same chance. Utility: prefers nodes with many samples, a high loss and a short round time (Oort, Lai et al. 2021).',
       ),
   })
+  .meta(ATOMIC)
   .describe(
     'How each round chooses its nodes. If this field is set, rounds skip the nodes that are expected to miss the deadline. Now and then, a round asks a skipped node again, to see whether it has become faster, unless its declared link is too slow. If this field is unset, the choice is random and includes slow nodes.',
   )

@@ -445,6 +445,7 @@ spec:
                             x-kubernetes-validations:
                               - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                                 message: operators In and NotIn require values; Exists and DoesNotExist must have none
+                      x-kubernetes-map-type: atomic
                     perRound:
                       description: "Maximum number of nodes that are chosen for each round. overProvision adds spare nodes to this
                         number, and `selection` may add a slow node to test it again. With FedBuff, this is
@@ -470,6 +471,7 @@ spec:
                           enum:
                             - Random
                             - Utility
+                      x-kubernetes-map-type: atomic
                       description: How each round chooses its nodes. If this field is set, rounds skip the nodes that are expected
                         to miss the deadline. Now and then, a round asks a skipped node again, to see whether
                         it has become faster, unless its declared link is too slow. If this field is unset,
@@ -839,6 +841,7 @@ spec:
                               x-kubernetes-validations:
                                 - rule: self.all(name, name in ['cpu', 'memory', 'ephemeral-storage'] || name.contains('/'))
                                   message: a resource must be cpu, memory, ephemeral-storage or a qualified name such as nvidia.com/gpu
+                          x-kubernetes-map-type: atomic
                           x-kubernetes-validations:
                             - rule: "!(has(self.requests) && 'cpu' in self.requests && isQuantity(string(self.requests['cpu'])) &&
                                 has(self.limits) && 'cpu' in self.limits &&
@@ -2481,6 +2484,7 @@ spec:
                                     x-kubernetes-validations:
                                       - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                                         message: operators In and NotIn require values; Exists and DoesNotExist must have none
+                              x-kubernetes-map-type: atomic
                             port:
                               description: Host port on which the edge controller listens. If unset, the controller picks a free port and
                                 announces it. With a fixed port, a node can run only one controller at a time.
@@ -2517,6 +2521,7 @@ spec:
                                   x-kubernetes-validations:
                                     - rule: self.all(name, name in ['cpu', 'memory', 'ephemeral-storage'] || name.contains('/'))
                                       message: a resource must be cpu, memory, ephemeral-storage or a qualified name such as nvidia.com/gpu
+                              x-kubernetes-map-type: atomic
                               x-kubernetes-validations:
                                 - rule: "!(has(self.requests) && 'cpu' in self.requests && isQuantity(string(self.requests['cpu'])) &&
                                     has(self.limits) && 'cpu' in self.limits &&
@@ -2728,6 +2733,7 @@ spec:
                           x-kubernetes-validations:
                             - rule: self.all(name, name in ['cpu', 'memory', 'ephemeral-storage'] || name.contains('/'))
                               message: a resource must be cpu, memory, ephemeral-storage or a qualified name such as nvidia.com/gpu
+                      x-kubernetes-map-type: atomic
                       x-kubernetes-validations:
                         - rule: "!(has(self.requests) && 'cpu' in self.requests && isQuantity(string(self.requests['cpu'])) &&
                             has(self.limits) && 'cpu' in self.limits &&

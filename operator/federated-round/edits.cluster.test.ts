@@ -6,6 +6,7 @@ import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { findCondition } from '#crds/common/find-condition.ts'
 import { FederatedRoundSpec, IMMUTABLE_ROUND_FIELDS } from '#crds/federated-round/federated-round.ts'
+import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
 import { type LeafEdits, listLeafEdits } from '#crds/testing/leaf-edits.ts'
 import { minimalRound } from '#crds/testing/manifests.ts'
 import { shareApiServer } from '#crds/testing/shared-api-server.ts'
@@ -114,11 +115,7 @@ async function editAndRevert(from: Fields, to: Fields, isClientSide: boolean): P
 
   const { spec: _spec, ...identity } = minimalRound({}, name)
   await client.applyStatus(TYPE, { ...identity, status: { ...statuses[1], round: 1 } })
-  let reverted = await write(name, from, isClientSide ? to : undefined)
-  // Server-side apply turns an object that becomes `{}` into null, in any custom resource. The manual has this remedy.
-  if (typeof reverted === 'string' && reverted.includes('must be of type object: "null"'))
-    reverted = await write(name, from, to)
-  expect(reverted).toEqual(before)
+  expect(await write(name, from, isClientSide ? to : undefined)).toEqual(before)
   return 'reverted'
 }
 
@@ -143,6 +140,29 @@ async function tryEdits({ base, specs }: LeafEdits, index: number): Promise<Outc
   }
   return undefined
 }
+
+const SPEC = minimalRound().spec
+const select = (fields: Fields): Fields => ({ ...SPEC, participants: { profiles: ['gateway'], ...fields } })
+const inZones = (zones: Fields): Fields => ({ ...SPEC, hierarchy: { type: 'Zones', zones } })
+const LABELS = { matchLabels: { tier: 'edge' } }
+
+it.each<[string, (value: Fields) => Fields, Fields]>([
+  ['limits', (limits) => ({ ...SPEC, template: { resources: { limits } } }), { cpu: '2' }],
+  ['resources', (resources) => ({ ...SPEC, template: { resources } }), { limits: { cpu: '2' } }],
+  ['template', (template) => ({ ...SPEC, template }), { resources: { limits: { cpu: '2' } } }],
+  ['matchLabels', (matchLabels) => select({ nodeSelector: { matchLabels } }), LABELS.matchLabels],
+  ['nodeSelector', (nodeSelector) => select({ nodeSelector }), LABELS],
+  ['selection', (selection) => select({ selection }), { type: 'Utility' }],
+  ['zones', inZones, { minUpdates: 2, controller: { nodeSelector: LABELS } }],
+  ['controller', (controller) => inZones({ controller }), { nodeSelector: LABELS }],
+])('server-side apply returns to an empty %s', async (_, build, value) => {
+  expect(await editAndRevert(build({}), build(value), false)).toBe('reverted')
+})
+
+it('reverts an edit of all defaults of the zones if the manifest leaves `zones` out', async () => {
+  const edited = inZones({ ...getZoneSettings({ type: 'Zones' }), minUpdates: 2 })
+  expect(await editAndRevert({ ...SPEC, hierarchy: { type: 'Zones' } }, edited, false)).toBe('reverted')
+})
 
 const CASES = listLeafEdits().map((leaf, index) => {
   const isImmutable = IMMUTABLE.some((field) => `${leaf.path}.`.startsWith(`${field}.`))

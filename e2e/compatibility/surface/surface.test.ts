@@ -6,6 +6,7 @@ import { readFile } from 'node:fs/promises'
 import { beforeAll, describe, expect, it } from 'vitest'
 
 import { LAST_RELEASE, PRESENT, RECORDED } from '../release.ts'
+import { SCHEMA_EXCEPTIONS } from './exceptions.ts'
 import { listPossibleReasons } from './names.ts'
 import { findBreakingChanges } from './schemas.ts'
 import { type Surface, readSurface } from './surface.ts'
@@ -20,6 +21,9 @@ const [, unreleased = ''] = (await readFile(`${PRESENT}/CHANGELOG.md`, 'utf8')).
 /** Returns the names that were removed without a word in the changelog's unreleased section. */
 const missing = (before: readonly string[], now: readonly string[]): string[] =>
   before.filter((name) => !now.includes(name) && !unreleased.includes(`\`${name}\``))
+
+const isAnnounced = (loss: string): boolean =>
+  SCHEMA_EXCEPTIONS.some(({ change, changelog }) => change.test(loss) && unreleased.includes(changelog))
 
 describe('the public API of the previous release', () => {
   let released: Surface
@@ -36,7 +40,7 @@ describe('the public API of the previous release', () => {
         return findBreakingChanges(schema, now).map((loss) => `${plural}/${version} ${loss}`)
       }),
     )
-    expect(lost).toEqual([])
+    expect(lost.filter((loss) => !isAnnounced(loss))).toEqual([])
   })
 
   it('keeps the resource names and scopes that kubectl and RBAC use', () => {

@@ -132,6 +132,7 @@ spec:
                         x-kubernetes-validations:
                           - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                             message: operators In and NotIn require values; Exists and DoesNotExist must have none
+                  x-kubernetes-map-type: atomic
                   description: Nodes that belong to the profile. An empty selector matches every node.
                 includeSites:
                   description: "If true, nodeSelector also matches the Sites that allow this namespace. A site's owner chooses the paths of each data set. A site ignores this profile's sensors and actuators, and runs only those that its owner has configured. Default: false."

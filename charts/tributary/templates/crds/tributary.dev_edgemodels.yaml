@@ -753,6 +753,7 @@ spec:
                             x-kubernetes-validations:
                               - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                                 message: operators In and NotIn require values; Exists and DoesNotExist must have none
+                      x-kubernetes-map-type: atomic
                       description: Selects the nodes whose agent serves the latest version. An agent cannot run a safetensors version. It verifies the file and stores it at status.nodePath, for your own server to load.
                     includeSites:
                       description: "If true, nodeSelector also matches the Sites that allow this namespace. Default: false."
@@ -913,6 +914,7 @@ spec:
                                   x-kubernetes-validations:
                                     - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                                       message: operators In and NotIn require values; Exists and DoesNotExist must have none
+                            x-kubernetes-map-type: atomic
                           minReadySeconds:
                             default: 300
                             description: "Seconds that the nodes must serve the version before the step ends. Default: 300."

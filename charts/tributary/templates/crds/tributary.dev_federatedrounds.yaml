@@ -384,6 +384,7 @@ spec:
                             x-kubernetes-validations:
                               - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                                 message: operators In and NotIn require values; Exists and DoesNotExist must have none
+                      x-kubernetes-map-type: atomic
                     perRound:
                       description: "Maximum number of nodes that are chosen for each round. overProvision adds spare nodes to this number, and `selection` may add a slow node to test it again. With FedBuff, this is the maximum number of nodes that train at once. Default: every matching Ready node."
                       type: integer
@@ -404,6 +405,7 @@ spec:
                           enum:
                             - Random
                             - Utility
+                      x-kubernetes-map-type: atomic
                       description: How each round chooses its nodes. If this field is set, rounds skip the nodes that are expected to miss the deadline. Now and then, a round asks a skipped node again, to see whether it has become faster, unless its declared link is too slow. If this field is unset, the choice is random and includes slow nodes.
                     minCharge:
                       description: Minimum charge that a node on battery needs to take part in a round, such as 40%.
@@ -714,6 +716,7 @@ spec:
                               x-kubernetes-validations:
                                 - rule: self.all(name, name in ['cpu', 'memory', 'ephemeral-storage'] || name.contains('/'))
                                   message: a resource must be cpu, memory, ephemeral-storage or a qualified name such as nvidia.com/gpu
+                          x-kubernetes-map-type: atomic
                           x-kubernetes-validations:
                             - rule: "!(has(self.requests) && 'cpu' in self.requests && isQuantity(string(self.requests['cpu'])) && has(self.limits) && 'cpu' in self.limits && isQuantity(string(self.limits['cpu']))) || quantity(string(self.requests['cpu'])).compareTo(quantity(string(self.limits['cpu']))) <= 0"
                               message: requests.cpu must not exceed limits.cpu
@@ -2207,6 +2210,7 @@ spec:
                                     x-kubernetes-validations:
                                       - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                                         message: operators In and NotIn require values; Exists and DoesNotExist must have none
+                              x-kubernetes-map-type: atomic
                             port:
                               description: Host port on which the edge controller listens. If unset, the controller picks a free port and announces it. With a fixed port, a node can run only one controller at a time.
                               type: integer
@@ -2242,6 +2246,7 @@ spec:
                                   x-kubernetes-validations:
                                     - rule: self.all(name, name in ['cpu', 'memory', 'ephemeral-storage'] || name.contains('/'))
                                       message: a resource must be cpu, memory, ephemeral-storage or a qualified name such as nvidia.com/gpu
+                              x-kubernetes-map-type: atomic
                               x-kubernetes-validations:
                                 - rule: "!(has(self.requests) && 'cpu' in self.requests && isQuantity(string(self.requests['cpu'])) && has(self.limits) && 'cpu' in self.limits && isQuantity(string(self.limits['cpu']))) || quantity(string(self.requests['cpu'])).compareTo(quantity(string(self.limits['cpu']))) <= 0"
                                   message: requests.cpu must not exceed limits.cpu
@@ -2418,6 +2423,7 @@ spec:
                           x-kubernetes-validations:
                             - rule: self.all(name, name in ['cpu', 'memory', 'ephemeral-storage'] || name.contains('/'))
                               message: a resource must be cpu, memory, ephemeral-storage or a qualified name such as nvidia.com/gpu
+                      x-kubernetes-map-type: atomic
                       x-kubernetes-validations:
                         - rule: "!(has(self.requests) && 'cpu' in self.requests && isQuantity(string(self.requests['cpu'])) && has(self.limits) && 'cpu' in self.limits && isQuantity(string(self.limits['cpu']))) || quantity(string(self.requests['cpu'])).compareTo(quantity(string(self.limits['cpu']))) <= 0"
                           message: requests.cpu must not exceed limits.cpu
