@@ -4,6 +4,7 @@ import { sanitize } from '#insights/sanitize.ts'
 import { readBounded } from '#util/files/bounded.ts'
 import * as keyring from '#operator/bootstrap/keyring.ts'
 import { requireSecret, writeSecret } from '#operator/bootstrap/trust.ts'
+import { ApiError } from '#operator/kube/errors.ts'
 import { edgeModels, sites } from '#operator/runtime/custom-resources.ts'
 import type { ConnectionFlags } from '../cluster/connection.ts'
 import { ClusterReader } from '../cluster/reader.ts'
@@ -86,7 +87,12 @@ async function checkOldAgents(
   { client, force, compromised }: Rotation,
   models: Parameters<typeof describeOldAgents>[0],
 ): Promise<void> {
-  const problem = describeOldAgents(models, await client.listAll(sites))
+  const joined = await client.listAll(sites).catch((error: unknown) => {
+    // With crds.install: false, an installation may lack this kind.
+    if (error instanceof ApiError && error.isNotFound) return []
+    throw error
+  })
+  const problem = describeOldAgents(models, joined)
   if (problem === undefined) return
   if (!force && !compromised) throw new Error(`${problem}; upgrade them first, or accept that with --force`)
   print(`signing: ${problem}; upgrade them`)

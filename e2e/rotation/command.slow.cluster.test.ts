@@ -9,6 +9,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { getEnvironment, getPodSpec, NAMESPACE, renderChart } from '#charts/testing/helm.ts'
 import { CLI_PROGRAM } from '#cli/testing/entry.ts'
 import { createKubectl } from '#crds/testing/cluster.ts'
+import { minimalModel } from '#crds/testing/manifests.ts'
 import { type ApiServer, startApiServer } from '#e2e/cluster/api-server.ts'
 import { findCommand } from '#e2e/tutorial/guide.ts'
 import type { RunningHub } from '#hub/options.ts'
@@ -193,4 +194,12 @@ it('replaces a compromised key in one write, but not with itself', async () => {
   )
   const trusted = KEY_KINDS.signing.parseBundle((await readPublished())?.['signing.pub'] ?? '')
   expect(trusted.map(({ pem }) => pem === before['signing.pub'])).toEqual([false])
+})
+
+it('adds a signing key although the cluster has models and lacks the kind Site', async () => {
+  const kubectl = createKubectl(server)
+  await kubectl(['create', '--filename=-'], minimalModel())
+  await kubectl(['delete', 'customresourcedefinition', 'sites.tributary.dev'])
+  const added = await keys('rotate', 'signing', '--until=add')
+  expect(added).toEqual({ failed: false, output: expect.stringMatching(/^signing: added /) as unknown })
 })
