@@ -34,6 +34,9 @@ export interface ServerClientOptions {
   readonly log: Logger
 }
 
+/** A server of 0.6.0 states no release. One that does not even report its keys is older, and may ignore a rollout's rules. */
+const readRelease = ({ release, keys }: z.output<typeof Report>): string => release ?? (keys ? '0.6.0' : '')
+
 export class ServerClient implements ModelServer {
   readonly #options: ServerClientOptions
   #lastReported: readonly ServedModel[] = []
@@ -47,7 +50,7 @@ export class ServerClient implements ModelServer {
 
   async ready(signal: AbortSignal): Promise<void> {
     const probe = async (): Promise<void> => {
-      this.#release = (await this.#request(PATHS.report, Report)).release
+      this.#release = readRelease(await this.#request(PATHS.report, Report))
     }
     await retry(probe, async (error, attempt) => {
       if (attempt === 1) this.#options.log.info({ error: String(error) }, 'waiting for the server process')
@@ -58,10 +61,10 @@ export class ServerClient implements ModelServer {
   async report(hubSeenSecondsAgo?: number): Promise<readonly ServedModel[]> {
     try {
       const query = hubSeenSecondsAgo === undefined ? '' : `?${HUB_SEEN_PARAM}=${hubSeenSecondsAgo}`
-      const { models, keys, release } = await this.#request(PATHS.report + query, Report)
-      this.#lastReported = models
-      this.#keys = keys
-      this.#release = release
+      const report = await this.#request(PATHS.report + query, Report)
+      this.#lastReported = report.models
+      this.#keys = report.keys
+      this.#release = readRelease(report)
       return this.#lastReported
     } catch (error) {
       return this.#reportUnresponsive(String(error))

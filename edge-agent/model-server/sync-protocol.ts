@@ -78,7 +78,7 @@ const Details = z.object({
 
 export const Report = z.object({
   /** Servers of 0.6.0 do not send it. */
-  release: z.string().default('0.6.0'),
+  release: z.string().optional(),
   /** Mirrors the proto message Trust. */
   keys: z.object({ signingKeys: z.array(z.string()), signers: z.array(z.string()) }).optional(),
   models: z.array(

@@ -194,11 +194,21 @@ export class Site {
   /** @param keys public keys to trust in addition to this site's signing key */
   async startAgent(sources: string, port: number, keys = ''): Promise<Program> {
     const token = await this.#writeTokenFile('agent', AGENT_POD)
-    const state = join(this.folder, 'agent')
-    return await this.#start('agent', {
+    return await this.#startAgentPart(sources, ['agent', '--token-file', token, '--port', String(port)], keys)
+  }
+
+  /** Starts the server and the fetcher as two programs, as the chart does. */
+  async startAgentPods(sources: { server: string; fetcher: string }, port: number): Promise<void> {
+    const token = await this.#writeTokenFile('agent', AGENT_POD)
+    await this.#startAgentPart(sources.server, ['serve', '--port', String(port)])
+    await this.#startAgentPart(sources.fetcher, ['fetch', '--token-file', token])
+  }
+
+  async #startAgentPart(sources: string, args: readonly [string, ...string[]], keys = ''): Promise<Program> {
+    return await this.#start(args[0], {
       sources,
       entry: 'edge-agent/main.ts',
-      args: ['agent', '--token-file', token, '--state-folder', state, '--port', String(port)],
+      args: [...args, '--state-folder', join(this.folder, 'agent')],
       environment: {
         ...this.#hubEnvironment(),
         TRIBUTARY_SIGNING_PUBLIC_KEY: `${this.signingKey}${keys}`,

@@ -1,11 +1,11 @@
 // Runs the real programs of the newest release that is no longer supported.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 
-import { isOlderRelease, OLDEST_SUPPORTED_RELEASE } from '#federation/releases.ts'
-import { ModelState_Phase } from '#federation/wire/generated/tributary.ts'
+import { isOlderRelease, OLDEST_SUPPORTED_RELEASE, RELEASE } from '#federation/releases.ts'
+import { type CampaignPlan, ModelState_Phase } from '#federation/wire/generated/tributary.ts'
 import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 
-import { PRESENT, RELEASES, VERSIONS } from '../release.ts'
+import { ensureSources, LAST_RELEASE, PRESENT, RELEASES, VERSIONS } from '../release.ts'
 import { buildPlan } from '../testing/campaign.ts'
 import { describeRelease } from '../testing/describe-release.ts'
 import { Site } from '../testing/site.ts'
@@ -13,7 +13,21 @@ import { Site } from '../testing/site.ts'
 const TOO_OLD = RELEASES.findLast((release) => isOlderRelease(VERSIONS[release], OLDEST_SUPPORTED_RELEASE))!
 const NAMED = expect.stringContaining(`runs release ${VERSIONS[TOO_OLD]}`) as unknown
 
+const NEED = { release: RELEASE, field: 'spec.newField' }
+
 let site: Site
+
+async function startHub(sources: string): Promise<void> {
+  await site.startHub(sources)
+  await site.applyModel()
+  await site.until(async () => (await site.model()).phase === ModelState_Phase.READY, 'admission')
+}
+
+function planZone(round?: number): CampaignPlan {
+  const { tiers, ...plan } = buildPlan(round, ['edge-a'])
+  const east = tiers.filter(({ name }) => name === 'east').map((zone) => ({ ...zone, minimumUpdates: 1 }))
+  return { ...plan, tiers: east }
+}
 
 describeRelease('the programs of release', TOO_OLD, (released) => {
   beforeEach(async () => {
@@ -29,9 +43,7 @@ describeRelease('the programs of release', TOO_OLD, (released) => {
       const response = await fetch(`http://127.0.0.1:${port}/v2/models/city.traffic`)
       return ((await response.json()) as { versions?: string[] }).versions
     }
-    await site.startHub(released())
-    await site.applyModel()
-    await site.until(async () => (await site.model()).phase === ModelState_Phase.READY, 'admission')
+    await startHub(released())
     await site.startAgent(released(), port)
     await site.waitForAgent(1)
 
@@ -62,5 +74,48 @@ describeRelease('the programs of release', TOO_OLD, (released) => {
     await site.startAgent(PRESENT, port)
     await site.waitForAgent(2)
     expect((await site.model()).agents).toMatchObject([{ failureReason: '' }])
+  })
+
+  it('do no work that needs a new field, even behind an edge controller of the previous release', async () => {
+    const previous = await ensureSources(LAST_RELEASE)
+    // A pod goes to the hub first, so the hub is upgraded only after the pod has found its controller.
+    const trainUnderUpgradedHub = async (pod: string): Promise<string> => {
+      await startHub(previous)
+      await site.apply(planZone(1))
+      await site.startController(previous, 'east')
+      await site.until(async () => !!(await site.campaign()).tiers[0]?.connected, 'the controller')
+      await site.startPod(pod, 'edge-a')
+      await site.waitForRound(1)
+      await startHub(PRESENT)
+      await site.apply(planZone(2))
+      const digest = await site.waitForMerge(2)
+      await site.waitForRound(2)
+      return digest
+    }
+    const expected = await trainUnderUpgradedHub(previous)
+    await site.close()
+    site = await Site.open()
+    expect(await trainUnderUpgradedHub(released())).toBe(expected)
+
+    await site.apply({ ...planZone(3), need: NEED })
+    await site.until(async () => !!(await site.campaign()).tiers[0]?.problemReason, 'the reason of the zone')
+    expect(await site.campaign()).toMatchObject({
+      current: { round: 3, received: 0 },
+      tiers: [{ problemReason: 'ReleaseTooOld' }],
+    })
+  })
+
+  it('get no version that needs a new field, even through a fetcher of this release', async () => {
+    await startHub(PRESENT)
+    await site.startAgentPods({ server: released(), fetcher: PRESENT }, await findStablePort())
+    await site.waitForAgent(1)
+
+    await site.applyModel(undefined, { need: NEED })
+    await site.apply({ ...buildPlan(1, ['edge-e']), tiers: [] })
+    await site.startPod(PRESENT, 'edge-e')
+    await site.waitForRound(1)
+    await site.publish(1)
+    await site.until(async () => !!(await site.model()).agents[0]?.failureReason, 'the reason of the agent')
+    expect((await site.model()).agents).toMatchObject([{ version: 1, failureReason: 'ReleaseTooOld' }])
   })
 })
