@@ -71,7 +71,7 @@ jobs:
       # The runners' own Helm changes with their images. This is the version that the tests use.
       - uses: azure/setup-helm@9bc31f4ebc9c6b171d7bfbaa5d006ae7abdb4310 # v5.0.1
         with:
-          version: v3.19.0
+          version: v4.2.0
 
       - name: Create a K3s cluster
         if: matrix.cluster == 'k3s'

@@ -6,7 +6,7 @@ export const toolPackages = [
   'kubernetes-server==1.34.3',
   'kubernetes-node==1.34.3',
   'kubernetes-client==1.34.3',
-  'kubernetes-helm==3.19.0',
+  'kubernetes-helm==4.2.0',
   'etcd==3.4.16',
 ]
 
@@ -47,18 +47,8 @@ export const tools = {
   helm: {
     name: 'helm',
     module: 'helm',
-    package: 'helm.sh/helm/v3/cmd/helm',
-    versionOf: {
-      module: 'helm.sh/helm/v3',
-      // Set the Kubernetes version for offline rendering, as Helm's release builds do. The default is v1.20.
-      variables: [
-        'helm.sh/helm/v3/internal/version.version=%v',
-        'helm.sh/helm/v3/pkg/chartutil.k8sVersionMajor=1',
-        'helm.sh/helm/v3/pkg/chartutil.k8sVersionMinor=34',
-        'helm.sh/helm/v3/pkg/lint/rules.k8sVersionMajor=1',
-        'helm.sh/helm/v3/pkg/lint/rules.k8sVersionMinor=34',
-      ],
-    },
+    package: 'helm.sh/helm/v4/cmd/helm',
+    versionOf: { module: 'helm.sh/helm/v4', variables: ['helm.sh/helm/v4/internal/version.version=%v'] },
   },
   kind: { name: 'kind', module: 'kind', package: 'sigs.k8s.io/kind' },
   'helm-controller': {
