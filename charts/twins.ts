@@ -36,7 +36,7 @@ export const hubTwins = {
   ),
   [`${POD}/containers/0/ports`]: ifEnabled({ name: 'twins', containerPort: TWINS_PORT }),
   [`${POD}/containers/0/volumeMounts`]: ifEnabled({ name: 'twins-tls', mountPath: TLS_DIR, readOnly: true }),
-  // Optional, so that rounds never wait for this Secret. An operator whose image is pinned to 0.2.0 does not create it.
+  // Optional, so that rounds never wait for this Secret.
   [`${POD}/volumes`]: ifEnabled({
     name: 'twins-tls',
     secret: { secretName: TWINS_TLS_SECRET, defaultMode: SECRET_MODE, optional: true },

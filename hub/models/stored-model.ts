@@ -134,7 +134,7 @@ export class Model {
     return { record: this.history.record, versions: this.lineage, reported: this.#reported }
   }
 
-  /** True while the volume could be a restored backup. Always false if the operator is too old to send a history. */
+  /** True while the volume could be a restored backup. Always false for a plan without a history. */
   get mayBeOutdated(): boolean {
     return !this.isConfirmed && this.plan.history !== undefined
   }

@@ -17,7 +17,7 @@ export interface KnownHistory {
   readonly reported: ModelHistory
 }
 
-/** Parses ModelPlan.history, which operators up to 0.2.0 do not send. */
+/** Parses ModelPlan.history, which the plans that 0.2.0 and older stored lack. */
 export function parseHistory(text = '{}'): ModelHistory {
   try {
     return ModelHistory.parse(JSON.parse(text))

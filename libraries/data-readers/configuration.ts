@@ -59,7 +59,6 @@ const NamedInput = z.strictObject({
 
 const Cell = z.union([z.string().max(256), z.number()])
 
-/** Pods and sites of 0.4.0 reject `values`, `scale`, `offset` and `whenUnknown`. */
 const ColumnRules = ReadingRules.extend({
   unit: z.string().min(1).optional(),
   values: z
@@ -75,7 +74,7 @@ const OwnFields = z.strictObject({
   /** Path inside the pod. The file name may be a glob pattern, such as counts-*.csv. */
   path: z.string().regex(/^\/.*[^/]$/, 'expected the absolute path of a file'),
   labelColumns: z.array(ColumnName).max(1024),
-  /** The column of sample weights. Pods of 0.3.0 and older reject this key. */
+  /** The column of sample weights. */
   weightColumn: ColumnName.optional(),
   /** The model takes no labels. `labelColumns` are then neither read nor used as default features. */
   unlabeled: z.literal(true).optional(),
@@ -83,7 +82,7 @@ const OwnFields = z.strictObject({
   optionalLabels: z.literal(true).optional(),
   /** The columns in model input order. The default is every non-label column, in file order. */
   featureColumns: z.array(ColumnName).min(1).max(4096).optional(),
-  /** What each of several model inputs takes from `featureColumns` and `window`. Pods of 0.3.0 and older reject this key. */
+  /** What each of several model inputs takes from `featureColumns` and `window`. */
   inputs: z.array(NamedInput).max(16).optional(),
   /** Feature columns whose missing values the model imputes. */
   optionalColumns: z.array(ColumnName).max(4096).optional(),
@@ -109,9 +108,9 @@ const OwnFields = z.strictObject({
   ignoredLabels: z.array(z.number()).min(1).max(64).optional(),
   /** The model scales its labels, so their magnitude needs no warning. */
   scaledLabels: z.literal(true).optional(),
-  /** Makes a random split stratified. Older pods reject this key, and edge controllers relay the split as RANDOM. */
+  /** Makes a random split stratified. Edge controllers relay the split as RANDOM. */
   stratified: z.literal(true).optional(),
-  /** Makes a random split hold out whole groups. Pods of 0.3.0 and older reject this key. */
+  /** Makes a random split hold out whole groups. */
   splitsGroups: z.literal(true).optional(),
   /** See RowKeySettings. A pod takes this from its Rows guarantee. */
   protectedUnit: z.strictObject({ groupBy: z.array(ColumnName).readonly().optional() }).optional(),
@@ -136,7 +135,6 @@ const OwnFields = z.strictObject({
       timeZone: z.string().min(1).max(64).default('UTC'),
     })
     .optional(),
-  /** Pods and sites of 0.4.0 reject this key. */
   calendar: CalendarSettings.optional(),
   /** Columns that identify a row's group, such as a device id. */
   groupBy: z.array(ColumnName).min(1).max(8).optional(),
@@ -158,7 +156,7 @@ const OwnFields = z.strictObject({
     .optional(),
   /** Maps column names in the file to names in the manifests. */
   rename: z.record(z.string().max(256), ColumnName).optional(),
-  /** The values that a row must have, by column. Pods and sites of 0.4.0 reject this key. */
+  /** The values that a row must have, by column. */
   where: z.record(ColumnName, z.array(Cell).min(1).max(64)).optional(),
   /** Set by a site: `where` must keep this many rows, and leave out none or this many. */
   minFilteredRows: z.int().min(1).optional(),
@@ -170,12 +168,12 @@ const OwnFields = z.strictObject({
   collected: z.literal(true).optional(),
   /** The interval that each row covers, starting at its timestamp. The rows of files are reduced to it. */
   stepSeconds: z.number().gt(0).optional(),
-  /** Columns that are read like a sensor's properties. Pods of 0.3.0 and older reject this key. */
+  /** Columns that are read like a sensor's properties. */
   columns: z.array(ColumnRules).max(256).optional(),
   fillSteps: z.boolean().optional(),
   /** Makes each file a sample, and says where its label is. */
   labels: FolderLabels.optional(),
-  /** Says that `groupBy` names columns of the label table. Pods and sites of 0.4.0 reject this key. */
+  /** Says that `groupBy` names columns of the label table. */
   groupsFiles: z.literal(true).optional(),
   /** With `labels`: the end of `path` that is below the data set's directory. Default: from the first wildcard. */
   files: RelativePath.optional(),
@@ -244,7 +242,7 @@ const Fields = OwnFields.extend({
         .string()
         .regex(/^[^/]+$/, 'expected the name of a file')
         .optional(),
-      /** Any other table. Pods of 0.4.0 and older reject this key. */
+      /** Any other table. */
       table: LabelTable.optional(),
       withinSeconds: z.number().gt(0),
       /** Set by a site: the read fails if the labels come from fewer than this many rows of the label table. */

@@ -140,7 +140,6 @@ export type Metric = z.infer<typeof Metric>
 /** Bounds the rounding error of the graph's float32 sum. See runtime/privacy/run.ts. */
 export const MAX_PRIVATE_ROWS = 64
 
-/** Nodes up to 0.2.0 reject these keys. They must: they would train without noise. */
 const HostPrivacy = Privacy.extend({
   rowsPerCall: z.int().min(1).max(MAX_PRIVATE_ROWS),
   gradientClipping: GradientClipping.optional(),
@@ -181,7 +180,7 @@ const Common = z.strictObject({
   corrections: z.strictObject({ first: name, second: name }).optional(),
   /** One graph input [stepsPerCall, …shape] per Dropout. Fill it in step order with uniform numbers in [0, 1). */
   uniforms: z.array(z.strictObject({ name, shape })),
-  /** Always empty. Nodes up to 0.2.0 require the key. */
+  /** Always empty. The nodes of the previous release require the key. */
   normals: z.array(z.never()),
   parameters: z.array(Parameter).min(1),
   /** `adapted` needs adapters. `base` needs adapters, or frozen weights and an image or audio input. */

@@ -72,9 +72,9 @@ export interface Observation {
   /** Edge controller pods, including those of earlier epochs. */
   edgeControllers: EdgeControllerView[]
   hub: HubResult<CampaignState>
-  /** Absent if the campaign uses no field that needs it (planner/facts.ts), or the hub is unreachable or too old. */
+  /** Absent if the campaign uses no field that needs it (planner/facts.ts), or the hub is unreachable. */
   planning?: PlanningState | undefined
-  /** The hub's completion record for this namespace, name and spec. Absent if the hub is unreachable or too old. */
+  /** The hub's completion record for this namespace, name and spec. Absent if the hub is unreachable. */
   recorded?: {
     text: string
     /** Undefined if no record exists, or if its FederatedRound was deleted. */

@@ -17,7 +17,6 @@ const CLEAN_PASSES = 2
 
 export interface TrustSource {
   issuerSecret: string | undefined
-  /** Undefined if the hub is too old to report. */
   readTrust: () => Promise<TrustState>
 }
 

@@ -70,7 +70,7 @@ export const FEATURES = {
     conditions: { ThreadsApplied: 'None' },
     advice: info(
       'Some agents do not use the requested number of threads. They keep serving.',
-      'If this lasts, lower spec.serving.threads, or upgrade the agents.',
+      'If this lasts, lower spec.serving.threads, or give the agents more CPUs.',
     ),
     note: 'Such an agent is still reloading the model, or has too few CPUs.',
   },

@@ -81,7 +81,6 @@ interface Classes {
   readonly version: string
   /** Undefined if the model's classes have no names. */
   readonly names: readonly string[] | undefined
-  /** False also if the agent is too old to decode images. */
   readonly takesJpeg: boolean
   /** The output from which the agent derives the class. */
   readonly scores: string | undefined

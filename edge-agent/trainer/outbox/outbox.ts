@@ -12,7 +12,7 @@ import { StateVector } from './client-state.ts'
 
 const RECORD = 'update.json'
 
-/** Release 0.3.0 rejects unknown fields, so a new one would lose the update after a rollback. */
+/** The previous release rejects unknown fields, so a new one would lose the update after a rollback. */
 export const FinishedUpdate = z.strictObject({
   round: z.int().min(1),
   /** Digest of the parameters that the update was trained from. */

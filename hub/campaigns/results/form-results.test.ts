@@ -19,7 +19,7 @@ function summarize(...reports: (FormEvaluation | undefined)[]) {
 }
 
 it.each([
-  [undefined, 'nodes whose pod or edge controller is too old to evaluate it: 1'],
+  [undefined, 'nodes that sent no evaluation of it: 1'],
   [report(900, 0, 'other'), 'nodes that built another form: 1'],
   [report(0, 0), 'nodes without held-out samples: 1'],
   [{ digest: '', failure: 'no memory' }, 'nodes that failed to evaluate it (no memory): 1'],

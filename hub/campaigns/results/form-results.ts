@@ -76,7 +76,7 @@ export class FormAggregator {
 
   /** The text is signed with the version, which never names a node. */
   #describeGap(reported: FormEvaluation | undefined): string | undefined {
-    if (!reported) return 'whose pod or edge controller is too old to evaluate it'
+    if (!reported) return 'that sent no evaluation of it'
     if (!reported.quantized) return (this.#failure ??= `that failed to evaluate it (${reported.failure})`)
     if (reported.quantized.samples === 0) return 'without held-out samples'
     // Clipped inputs are the more likely cause, so they are named first.

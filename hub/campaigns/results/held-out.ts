@@ -4,8 +4,8 @@ import type { Round } from '#federation/coordinator/campaign/round.ts'
 type Evaluated = Pick<Round, 'evaluations'>
 
 /**
- * Container trainers report no change, so each node's sample counts
- * are compared too. A count of 0 is skipped, because a trainer may evaluate only some rounds.
+ * Container trainers report no change, so each node's sample counts are compared too. A count of 0 is skipped,
+ * because a trainer may evaluate only some rounds.
  */
 export function hasHeldOutChanged(round: Evaluated, retained: readonly Evaluated[]): boolean {
   return [...round.evaluations.values()].some(({ participant, samples, heldOutChanged }) => {

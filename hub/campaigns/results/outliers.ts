@@ -21,7 +21,6 @@ interface UpdateValues {
   readonly steps: number
   /** Absent if a container trainer reported none. */
   readonly loss: number | undefined
-  /** Absent if the update came through an edge controller of an older release. */
   readonly norm?: number | undefined
 }
 

@@ -1,5 +1,5 @@
-// A baseline holds the counts that a node reported for a version before a retry. Gates subtract the baseline: 0.2.0
-// agents never reset their counts, and newer agents reset them only when the new attempt arrives. Pure.
+// A baseline holds the counts that a node reported for a version before a retry. Gates subtract the baseline,
+// because agents reset their counts only when the new attempt arrives. Pure.
 import * as z from 'zod'
 import type { Count } from './confidence-interval.ts'
 

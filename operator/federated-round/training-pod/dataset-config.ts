@@ -34,7 +34,7 @@ export interface ModelDataConfig extends MediaSettings {
   otherCategory?: true
   /** Declared number of elements of array columns. */
   featureSizes?: Readonly<Record<string, number>>
-  /** The input and label columns whose lists are padded. Older pods reject it. */
+  /** The input and label columns whose lists are padded. */
   padding?: Readonly<Record<string, ListPadding>>
   /** Overrides the label columns of the data set. */
   labelColumns?: string[]
@@ -54,9 +54,9 @@ export interface ModelDataConfig extends MediaSettings {
   unlabeled?: true
   /** Only the compiled model can tell whether it takes labels. */
   optionalLabels?: true
-  /** Makes older pods fail, which would treat a stratified split as Tail. */
+  /** Selects the Stratified split, which edge controllers relay as Random. */
   stratified?: true
-  /** Selects the Groups split. Older pods reject it. */
+  /** Selects the Groups split. */
   splitsGroups?: true
   /** Set only by commands that read the data themselves, for a campaign with a Rows guarantee. */
   protectedUnit?: { readonly groupBy?: readonly string[] | undefined } | undefined
@@ -223,9 +223,8 @@ export function buildNodeDataset(
     // Keep the key order: see serializeDataset in profile-config.ts.
     ...described,
     ...inferLabels(described, model),
-    // Older pods accept stepSeconds but ignore it for files. They reject columns.
+    // Pods have always received these two keys, and a change of this text would replace running pods.
     ...(described.stepSeconds && !described.collected && { columns: described.columns ?? [] }),
-    // Older pods accept groupBy but ignore it for files. They reject groupsFiles.
     ...(described.labels && described.groupBy && { groupsFiles: true }),
     labelColumns,
     ...model,

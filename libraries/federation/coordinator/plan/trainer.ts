@@ -9,7 +9,7 @@ export const MAX_SETTINGS_LENGTH = 2 * 1024 * 1024
 
 export const trainerSettings = configuration(TrainerSettings, MAX_SETTINGS_LENGTH)
 
-/** The compiler's training configuration. An older hub or edge controller rejects the empty one. */
+/** A container trainer has no training configuration for the compiler. */
 export const emptyTraining = configuration(z.strictObject({}, 'must be {} with a container trainer'))
 
 const WithLocal = z.object({ local: z.looseObject({}) })
