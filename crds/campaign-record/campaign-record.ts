@@ -2,7 +2,7 @@
 // No field holds a node name or a free-text message.
 import * as z from 'zod'
 import { CoverageColumn } from '../common/coverage-fields.ts'
-import { ObjectName } from '../common/kubernetes.ts'
+import { ATOMIC, ObjectName } from '../common/kubernetes.ts'
 import { EvaluatorsStatus } from '../federated-round/evaluators.ts'
 import type { FederatedRoundSpec } from '../federated-round/federated-round.ts'
 import { GuaranteeStatus } from '../federated-round/privacy-status.ts'
@@ -118,7 +118,7 @@ export const CampaignRecordSpec = z
     statistics: Statistics.optional().describe('Result of a Statistics task over all nodes.'),
   })
   // One entry in metadata.managedFields instead of one per field.
-  .meta({ 'x-kubernetes-map-type': 'atomic' })
+  .meta(ATOMIC)
   .describe('Written by the operator.')
 
 export type CampaignRecordSpec = Omit<z.output<typeof CampaignRecordSpec>, 'campaign'> & {

@@ -3,7 +3,7 @@ import * as z from 'zod'
 import { CoverageColumn } from '../common/coverage-fields.ts'
 import { Attention, CampaignDetails, ParticipantDetails } from '../problems/details.ts'
 import { DataStatus } from './data-status.ts'
-import { ObservedGeneration, withDetails } from '../common/kubernetes.ts'
+import { ATOMIC, ObservedGeneration, withDetails } from '../common/kubernetes.ts'
 import { StatusRound } from '../round-summary/stored.ts'
 import { Late } from '../round-summary/summary.ts'
 import { PrivacyStatus } from './privacy-status.ts'
@@ -160,7 +160,7 @@ export const FederatedRoundStatus = z
       .describe('Name of the CampaignRecord. Set once the campaign has ended and the record is final.'),
     finalSpec: z
       .record(z.string().max(64), z.string().max(16))
-      .meta({ maxProperties: 64, 'x-kubernetes-map-type': 'atomic' })
+      .meta({ maxProperties: 64, ...ATOMIC })
       .optional()
       .describe(
         'Maps each field of the spec to a hash of the value that it had when the campaign ended. The operator uses the hashes to detect later edits.',

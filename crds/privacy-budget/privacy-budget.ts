@@ -3,7 +3,7 @@
 import * as z from 'zod'
 import { ORDERS } from '#federation/privacy/accountant.ts'
 import { BOUNDS } from '#federation/privacy/settings.ts'
-import { Conditions, ObjectName, ObservedGeneration } from '../common/kubernetes.ts'
+import { ATOMIC, Conditions, ObjectName, ObservedGeneration } from '../common/kubernetes.ts'
 import { required, rule, validations } from '../common/rules.ts'
 
 /** The newest format that this release can read. */
@@ -128,7 +128,7 @@ export const Account = z
     folded: Folded.optional(),
   })
   // One entry in metadata.managedFields instead of one per field.
-  .meta({ 'x-kubernetes-map-type': 'atomic' })
+  .meta(ATOMIC)
   .describe('What campaigns have reserved and spent. Written by the operator; leave it out of manifests.')
 export type Account = z.output<typeof Account>
 
