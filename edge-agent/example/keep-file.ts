@@ -1,5 +1,6 @@
 // Keeps a file on the node for as long as its pod runs.
-import { access, chmod, rename, rm, writeFile } from 'node:fs/promises'
+import { access, chmod, rm, writeFile } from 'node:fs/promises'
+import { writeDurably } from '#util/files/durable.ts'
 import { sleepUnlessAborted } from '#util/sleep.ts'
 
 /** How often to check that the file still exists. A terminating pod may remove the file that its successor wrote. */
@@ -11,9 +12,10 @@ const READABLE_BY_ALL = 0o644
 export async function keepFile(file: string, content: string, signal: AbortSignal): Promise<void> {
   const partial = `${file}.partial`
   const write = async (): Promise<void> => {
-    await writeFile(partial, content)
+    // The mode is set first, because the file may be removed as soon as it appears.
+    await writeFile(partial, '')
     await chmod(partial, READABLE_BY_ALL)
-    await rename(partial, file)
+    await writeDurably(file, content, partial)
   }
   try {
     await write()
