@@ -13,10 +13,9 @@ export function startCompiler(own: string): ModelCompiler {
     ...compiler,
     compile: async (model, settings, signal) => {
       const key = JSON.stringify([computeDigest(await readFile(model)), settings])
-      const known = compiled.getOrInsertComputed(key, () =>
+      return compiled.getOrInsertComputed(key, () =>
         loadIntoMemory(compiler.compile(model, settings, signal)),
       )
-      return known
     },
   }
 }
