@@ -223,7 +223,7 @@ export function buildNodeDataset(
     // Keep the key order: see serializeDataset in profile-config.ts.
     ...described,
     ...inferLabels(described, model),
-    // Pods have always received these two keys, and a change of this text would replace running pods.
+    // These two keys stay for the same reason: the text must match that in running pods.
     ...(described.stepSeconds && !described.collected && { columns: described.columns ?? [] }),
     ...(described.labels && described.groupBy && { groupsFiles: true }),
     labelColumns,
