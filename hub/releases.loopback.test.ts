@@ -57,6 +57,25 @@ describe('a campaign', () => {
     await until(async () => (await scenario.campaign()).tiers[0]?.problemReason === 'ReleaseTooOld')
     expect(again.assignments).toEqual([])
   })
+
+  it.each([
+    { controller: OLDEST, failed: ['a'] },
+    { controller: RELEASE, failed: [] },
+  ])('keeps a controller of $controller from asking $failed, whose image is too old', async (row) => {
+    const participants = campaignPlan().participants.map((each) =>
+      each.node === 'a' ? { ...each, imageRelease: TOO_OLD } : each,
+    )
+    const round = { ...campaignPlan().round!, minimumUpdates: 1 }
+    await scenario.applyCampaign({ participants, round, tiers: [tierNode('east', ['a', 'b'])] })
+    const controller = new TestEdgeController(scenario, 'east', { softwareVersion: row.controller })
+    const plan = await controller.waitFor(({ basis }) => basis !== undefined)
+    expect(plan.basis?.failed).toEqual(row.failed)
+    const listTooOld = async (): Promise<string[]> =>
+      (await scenario.campaign()).participants.flatMap((each) =>
+        each.failureReason === 'ReleaseTooOld' ? each.node : [],
+      )
+    await expect.poll(listTooOld).toEqual(row.failed)
+  })
 })
 
 describe('an agent', () => {
@@ -89,6 +108,20 @@ describe('an agent', () => {
     agent.report(RELEASE)
     await until(() => agent.listVersions().length > 0)
     expect([agent.listVersions(), await getReason('a')]).toEqual([[[2]], ''])
+  })
+
+  it('whose image is too old gets no list, unless its fetcher knows its release', async () => {
+    await scenario.applyModel(modelPlan({ agentImages: { releases: { a: '', b: '' } } }))
+    const served = [await describeFirstVersion()]
+    const hidden = follow('a', OLDEST, served)
+    const known = follow('b', RELEASE, served)
+    await until(async () => (await getReason('a')) === 'ReleaseTooOld')
+    await scenario.publishNext()
+    await until(() => known.listVersions().at(-1)?.[0] === 2)
+    expect(hidden.listVersions()).toEqual([])
+    await scenario.applyModel(modelPlan())
+    await until(() => hidden.listVersions().length > 0)
+    expect([hidden.listVersions(), await getReason('a')]).toEqual([[[2]], ''])
   })
 
   it("that would ignore a model's field keeps its version of that model, or gets none", async () => {

@@ -87,7 +87,11 @@ function startController(
   return { queue, controller: runController({ ...options, name, queue, reconcile, concurrency: 4 }) }
 }
 
-function buildSources(options: OperatorOptions, caches: Caches, deleted: DeletedCampaigns): Caches & Sources {
+function buildSources(
+  options: OperatorOptions,
+  caches: Caches,
+  deleted: DeletedCampaigns,
+): Caches & Sources & { edgeImage: string } {
   const { client } = options
   return {
     ...caches,
@@ -95,6 +99,7 @@ function buildSources(options: OperatorOptions, caches: Caches, deleted: Deleted
     deletedCampaigns: () => deleted.uids(),
     readingsFolder: options.collectors?.collector.storePath,
     agentLimitBytes: options.agentLimitBytes,
+    edgeImage: options.podSettings.image,
     allowedTrainers: options.allowedTrainers,
     certifier: options.certifier,
     now: () => options.clock.now(),

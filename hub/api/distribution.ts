@@ -96,7 +96,7 @@ class AgentSession implements Listener<AgentReport>, AgentStream {
     fleet.setConnected(this.#node, true)
     if (!this.#report) return false
     fleet.report(this.#node, this.#report, this.#reportedMs)
-    const { release } = this.#report
+    const release = fleet.getRelease(this.#node, this.#report.release)
     const tooOld = checkRelease('agent', release)
     if (tooOld) {
       // An upload request travels with the list, so fail it. That asks the next node, so it must not happen in this call.

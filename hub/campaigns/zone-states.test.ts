@@ -24,7 +24,11 @@ afterEach(async () => {
 async function connect(): Promise<void> {
   const [east] = campaign.plan.tiers
   const introduction = { address: 'east.invalid:7443', certificate: 'certificate' }
-  await campaign.presence.controllers.connect(east!, introduction, { session: {}, sinceMs: 0 })
+  await campaign.presence.controllers.connect(east!, introduction, {
+    session: {},
+    sinceMs: 0,
+    release: '0.7.0',
+  })
 }
 
 it('reports a known controller as last seen when the hub restarted', async () => {
@@ -42,7 +46,7 @@ it('reports a quiet controller as last seen when it disconnected', async () => {
   const [east] = campaign.plan.tiers
   const session = {}
   const introduction = { address: 'east.invalid:7443', certificate: 'certificate' }
-  await campaign.presence.controllers.connect(east!, introduction, { session, sinceMs: 0 })
+  await campaign.presence.controllers.connect(east!, introduction, { session, sinceMs: 0, release: '0.7.0' })
   campaign.presence.controllers.markSeen('east', 100)
   campaign.presence.controllers.disconnect('east', session, 90_000)
   expect(buildZoneStates(campaign)[0]?.lastSeenUnixMs).toBe(90_000)

@@ -3,7 +3,7 @@
 import type { Logger } from 'pino'
 import { SerialQueue } from '#util/serial-queue.ts'
 import type { WallClock } from '#util/clock.ts'
-import { checkRelease, RELEASE_TOO_OLD, type ReleaseProblem } from '#federation/releases.ts'
+import { checkRelease, hidesReleases, RELEASE_TOO_OLD, type ReleaseProblem } from '#federation/releases.ts'
 import { type DesiredModel, type Parent, ServedModel } from '#federation/wire/generated/tributary.ts'
 import { Prefetches } from './prefetches.ts'
 import type { Model } from '../models/stored-model.ts'
@@ -121,10 +121,21 @@ export class Fleet {
     })
   }
 
+  /** The release of a node's agent and fetcher, given the one that the fetcher has reported. */
+  getRelease(node: string, reported: string): string {
+    if (!hidesReleases(reported)) return reported
+    for (const { plan } of this.#getModels(node)) {
+      const release = plan.agentImages?.releases[node]
+      // A node may be named `constructor`.
+      if (typeof release === 'string') return release
+    }
+    return reported
+  }
+
   /** Records an agent's report. Models that the node should not serve are ignored. */
   report(node: string, { release, served }: NodeReport, lastReportMs = this.#context.clock.now()): void {
     for (const model of this.#getModels(node)) {
-      const problem = checkRelease('agent', release, model.plan.need)
+      const problem = checkRelease('agent', this.getRelease(node, release), model.plan.need)
       const found = served.find(({ namespace, name }) => isNamed(model, namespace, name))
       const report = problem ? withProblem(found, problem) : (found ?? clearOldProblem(model, node))
       if (!model.isActive || !report) continue

@@ -52,7 +52,7 @@ export interface ModelsContext extends ManifestsContext {
 
 const IMMUTABLE_FIELDS = ['namespace', 'name'] as const
 /** The fields of a plan that agents get. */
-const AGENT_FIELDS = ['threads', 'createdUnixMs', 'driftPeriodSeconds'] as const
+const AGENT_FIELDS = ['threads', 'createdUnixMs', 'driftPeriodSeconds', 'agentImages'] as const
 
 export class Models {
   readonly recovery: Recovery

@@ -35,6 +35,12 @@ export function isOlderRelease(release: string, other: string): boolean {
 }
 
 /**
+ * Whether a report of this release may come from an older program too. An edge controller of 0.6.0 does not check its pods,
+ * and agents up to 0.6.0 do not tell their fetcher their release. The plan then has the release from the program's image.
+ */
+export const hidesReleases = (reported: string | undefined): boolean => reported === '0.6.0'
+
+/**
  * Returns why a program gets no work, or undefined if its release is new enough.
  * @param release undefined if the program has not reported yet, so that nothing is known against it
  * @param need set if the work uses a field that the oldest supported release would ignore

@@ -278,3 +278,12 @@ describe('the condition FitsMemory of an EdgeModel', () => {
     expect(find(decide(anObservation('silent', { model: aModel({ status }) })))).toEqual(find(decision))
   })
 })
+
+it.each([
+  [{ a: '0.5.0', b: '', elsewhere: '0.5.0' }, { releases: { a: '0.5.0', b: '' } }],
+  [{ elsewhere: '0.5.0' }, undefined],
+])('plans the old agents %j as %j', (old, agentImages) => {
+  const { actions } = decide(anObservation({}, { oldAgents: new Map(Object.entries(old)) }))
+  const plans = actions.flatMap((action) => (action.kind === 'applyModel' ? action.plan : []))
+  expect(plans.map((plan) => plan.agentImages)).toEqual([agentImages])
+})

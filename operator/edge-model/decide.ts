@@ -44,7 +44,7 @@ export function decide(observed: Observation): Decision {
     actions: [
       ...(needsFinalizer(model) ? [{ kind: 'addFinalizer' as const }] : []),
       ...(observed.hub.kind === 'known'
-        ? [{ kind: 'applyModel' as const, plan: buildModelPlan(model, serving, status) }]
+        ? [{ kind: 'applyModel' as const, plan: buildModelPlan(observed, serving, status) }]
         : []),
       ...(retraining?.actions ?? []),
     ],
@@ -74,18 +74,26 @@ function buildSourcePlan({ source, promotion }: EdgeModel['spec']) {
   }
 }
 
-function buildModelPlan(model: EdgeModel, serving: readonly NodeView[], status: EdgeModelStatus): ModelPlan {
+function buildModelPlan(
+  { model, oldAgents }: Observation,
+  serving: readonly NodeView[],
+  status: EdgeModelStatus,
+): ModelPlan {
   const rollout = buildRolloutPlan(model, serving)
   const publishing = buildExportPlan(model, status)
   const threads = model.spec.serving?.threads
   const { revisionHistoryLimit, quantization } = model.spec
+  const servingNodes = serving.map((node) => node.name)
+  const names = new Set(servingNodes)
+  const old = [...(oldAgents ?? [])].filter(([node]) => names.has(node))
   return {
     uid: model.uid,
     namespace: model.namespace,
     name: model.name,
     ...(model.createdAt > 0 && { createdUnixMs: model.createdAt }),
     ...buildSourcePlan(model.spec),
-    servingNodes: serving.map((node) => node.name),
+    servingNodes,
+    ...(old.length > 0 && { agentImages: { releases: Object.fromEntries(old) } }),
     data: serializeDataSpec(model.spec),
     history: serializeHistory(model, status),
     ...(rollout && { rollout }),

@@ -4,7 +4,7 @@ import { servesPersonalized } from '#crds/federated-round/personalization.ts'
 import { tryHubCall } from '../hub-client/hub-result.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
 import type { Caches } from '../runtime/caches.ts'
-import { indexAgentPods } from '../runtime/system-pods.ts'
+import { findOldAgents, indexAgentPods } from '../runtime/system-pods.ts'
 import type { ObjectRef } from '#operator/kube/types.ts'
 import { hasEnded, toNodeViews, toObserved } from '../runtime/views.ts'
 import type { FederatedRound, EdgeModel } from '../runtime/types.ts'
@@ -16,6 +16,8 @@ export interface Sources extends Pick<Caches, 'models' | 'campaigns' | 'nodes' |
   hub: HubClient
   /** The agents' memory limit. Default: that of the chart. */
   agentLimitBytes?: number | undefined
+  /** The image of new edge pods. */
+  edgeImage: string
   now: () => number
 }
 
@@ -43,6 +45,7 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
     ),
     conflictingModels,
     agentPods: indexAgentPods(sources.ownPods),
+    oldAgents: findOldAgents(sources.ownPods, sources.edgeImage),
     agentLimitBytes: sources.agentLimitBytes,
     hub,
   }

@@ -33,6 +33,8 @@ export interface Observation {
   /** Other EdgeModels whose serving name collides with this model's short or qualified name. */
   conflictingModels?: readonly ConflictingModel[]
   agentPods: AgentPods
+  /** By node, the release in the image of each agent that may be too old. */
+  oldAgents?: ReadonlyMap<string, string>
   /** The agents' memory limit. Default: that of the chart. */
   agentLimitBytes?: number | undefined
   hub: HubResult<ModelState>

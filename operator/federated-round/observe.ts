@@ -45,6 +45,8 @@ export interface Sources
   readingsFolder?: string | undefined
   /** From the chart value agent.resources. */
   agentLimitBytes?: number | undefined
+  /** The image of new edge pods. Absent in environments whose pods have none. */
+  edgeImage?: string
   /** From the chart value trainers.allowed. */
   allowedTrainers?: AllowedTrainers | undefined
   certifier?: Certifier | undefined
@@ -78,6 +80,7 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
       .concat(atSites),
     edgeControllers: [...controllers, ...others].map(toEdgeControllerView),
     agentLimitBytes: sources.agentLimitBytes,
+    edgeImage: sources.edgeImage,
     allowedTrainers: sources.allowedTrainers,
     ...(sources.terminatingNamespaces?.get({ name: campaign.namespace }) && { isNamespaceTerminating: true }),
     hub: await tryHubCall(() => sources.hub.getCampaign(campaign.uid)),

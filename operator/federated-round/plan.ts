@@ -11,6 +11,7 @@ import type {
 import { LateUpdates } from '#federation/wire/generated/tributary.ts'
 import { memoize } from '#util/memoize.ts'
 import { getOperatorType } from './campaign-types/index.ts'
+import { findOldRelease } from '../runtime/image-release.ts'
 import { NEW_FIELDS, planNeed } from '../runtime/new-fields.ts'
 import { getRevision } from './revision.ts'
 import type { Observation } from './types.ts'
@@ -35,7 +36,8 @@ export function buildCampaignPlan(observed: Observation, parts: PlanParts): Camp
   const evaluators = new Set(getEvaluators(observed).map(({ node }) => node.name))
   const { chooseRound = false, mustImprove = false } = campaign.spec.evaluators ?? {}
   const { offlineSeconds } = campaign.spec.completion
-  const describe = (node: string): Participant => buildParticipant(observed, node)
+  const old = findOldPods(observed, parts.tiers)
+  const describe = (node: string): Participant => ({ ...buildParticipant(observed, node), ...old.get(node) })
   return {
     uid: campaign.uid,
     namespace: campaign.namespace,
@@ -83,6 +85,22 @@ function buildParticipant(observed: Observation, node: string): Participant {
     ...(campaign.spec.completion.offlineSeconds !== undefined &&
       isStarting(observed, node) && { isStarting: true }),
   }
+}
+
+/** The pods in zones that may be too old, although their edge controller is not. By node. */
+function findOldPods(
+  { pods, edgeControllers, edgeImage }: Observation,
+  tiers: readonly TierNode[],
+): ReadonlyMap<string, Pick<Participant, 'imageRelease'>> {
+  const images = new Map(pods.map(({ node, image }) => [node, image]))
+  const controllers = new Map(edgeControllers.map(({ name, image }) => [name, image]))
+  const found = new Map<string, { imageRelease: string }>()
+  for (const { pod, nodes } of tiers)
+    for (const node of nodes) {
+      const imageRelease = findOldRelease(images.get(node), [edgeImage, controllers.get(pod)])
+      if (imageRelease !== undefined) found.set(node, { imageRelease })
+    }
+  return found
 }
 
 /** Whether the node is Ready but its pod is not running yet. Without this hint, the hub would count it as offline. */

@@ -1,7 +1,17 @@
 import { expect, it } from 'vitest'
-import { RoundState_Phase } from '#federation/wire/generated/tributary.ts'
-import { aCampaign, aHubState, aNode, anObservation, aParticipant, aRoundState } from '../testing/builders.ts'
+import { RoundState_Phase, TierNode } from '#federation/wire/generated/tributary.ts'
+import {
+  aCampaign,
+  aHubState,
+  aNode,
+  anEdgeController,
+  anObservation,
+  aParticipant,
+  aPod,
+  aRoundState,
+} from '../testing/builders.ts'
 import { checkConsent } from './participants/sites.ts'
+import { buildCampaignPlan } from './plan.ts'
 import { assessSituation } from './situation.ts'
 
 it.each([
@@ -26,4 +36,19 @@ it.each([
 ])('a site of release %s that has not answered is not asked because of %s', (release, reason) => {
   const site = { uid: 'uid', namespaces: [], campaigns: [], release }
   expect(checkConsent(aCampaign(), aNode('a', { site }))?.reason).toBe(reason)
+})
+
+it.each([
+  { pod: 'edge:0.5.0', controller: 'edge:0.6.0', release: '0.5.0' },
+  { pod: 'edge:0.6.0', controller: 'edge@sha256:old', release: undefined },
+  { pod: 'edge@sha256:older', controller: 'edge@sha256:old', release: '' },
+  { pod: 'edge@sha256:old', controller: 'edge@sha256:old', release: undefined },
+  { pod: 'edge@sha256:new', controller: 'edge@sha256:old', release: undefined },
+])('plans the release $release for the pod $pod behind the controller $controller', (row) => {
+  const controller = anEdgeController('a', { image: row.controller })
+  const pods = ['a', 'direct'].map((node) => aPod(node, { image: row.pod }))
+  const observed = anObservation({ pods, edgeControllers: [controller], edgeImage: 'edge@sha256:new' })
+  const tiers = [TierNode.create({ pod: controller.name, nodes: ['a'] })]
+  const { participants } = buildCampaignPlan(observed, { round: undefined, nodes: ['a', 'direct'], tiers })
+  expect(participants.map(({ imageRelease }) => imageRelease)).toEqual([row.release, undefined])
 })

@@ -82,6 +82,8 @@ export interface Observation {
   }
   /** The agents' memory limit. Default: that of the chart. */
   agentLimitBytes?: number | undefined
+  /** The image of new edge pods. */
+  edgeImage?: string | undefined
   /** The container trainers that may run. Default: none. */
   allowedTrainers?: AllowedTrainers | undefined
   /** The PrivacyBudgets that apply. Default: none. */

@@ -34,6 +34,7 @@ const MANAGED_SELECTOR = `${LABELS.managedBy}=tributary`
 
 type CacheOptions = Pick<InformerOptions<never>, 'client' | 'clock' | 'random' | 'log' | 'metrics'> & {
   installation: Installation
+  podSettings: { image: string }
 }
 
 export interface Caches {
@@ -50,7 +51,7 @@ export interface Caches {
   pods: ReadonlyCache<Pod>
   /** Collector DaemonSets. */
   daemonSets: ReadonlyCache<DaemonSet>
-  /** The hub's pod, and unhealthy agent pods. */
+  /** The hub's pod, and agent pods that are unhealthy or may be too old. */
   ownPods: ReadonlyCache<Pod>
   /** Empty and not synced while the operator has the role of an older chart. */
   terminatingNamespaces: ReadonlyCache<Namespace>
@@ -95,7 +96,8 @@ export function startCaches(options: CacheOptions, trust?: { certificate: HubCer
       }),
       daemonSets: startCache(daemonSets, { transform: trimDaemonSet, labelSelector: MANAGED_SELECTOR }),
       ownPods: startCache(pods, {
-        transform: (pod) => trimSystemPod(markChangedKeys(pod, trust?.certificate)),
+        transform: (pod) =>
+          trimSystemPod(markChangedKeys(pod, trust?.certificate), options.podSettings.image),
         namespace: options.installation.namespace,
         labelSelector: SYSTEM_POD_SELECTOR,
       }),

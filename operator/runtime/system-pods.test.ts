@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { indexAgentPods, trimSystemPod, diagnoseHub } from './system-pods.ts'
+import { findOldAgents, indexAgentPods, trimSystemPod, diagnoseHub } from './system-pods.ts'
 import { Cache } from '../kube/cache.ts'
 import type { Node, Pod } from '../kube/resources.ts'
 import type { KubeObject } from '../kube/types.ts'
@@ -15,11 +15,14 @@ function createCache<T extends KubeObject>(
   return cache
 }
 
-const aPod = (component: string, node: string, waiting?: string): Pod => ({
+const CURRENT = 'edge@sha256:new'
+const trim = (pod: Pod): Pod | undefined => trimSystemPod(pod, CURRENT)
+
+const aPod = (component: string, node: string, waiting?: string, image = CURRENT): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name: `${component}-${node}`, labels: { 'app.kubernetes.io/component': component } },
-  spec: { nodeName: node, containers: [] },
+  spec: { nodeName: node, containers: [{ name: component, image }] },
   status: {
     phase: 'Running',
     containerStatuses: [
@@ -59,14 +62,14 @@ describe('diagnoseHub', () => {
       want: undefined,
     },
   ])('$name', ({ pod, node, want }) => {
-    expect(diagnoseHub(createCache([pod], trimSystemPod), createCache([node]))).toBe(want)
+    expect(diagnoseHub(createCache([pod], trim), createCache([node]))).toBe(want)
   })
 })
 
 describe('trimSystemPod', () => {
   it('caches only unhealthy agent pods', () => {
     const pods = [aPod('agent', 'a'), aPod('agent', 'b', 'CrashLoopBackOff'), aPod('operator', 'c', 'x')]
-    const cache = createCache(pods, trimSystemPod)
+    const cache = createCache(pods, trim)
     expect(cache.size).toBe(1)
     expect([...indexAgentPods(cache).serving.keys()]).toEqual(['b'])
   })
@@ -74,7 +77,21 @@ describe('trimSystemPod', () => {
   it('ignores the exit code of an agent pod that an upgrade is replacing', () => {
     const pod = aPod('agent', 'a', 'Error')
     const replaced = { ...pod, metadata: { ...pod.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } }
-    expect(trimSystemPod(pod)).toBeDefined()
-    expect(trimSystemPod(replaced)).toBeUndefined()
+    expect(trim(pod)).toBeDefined()
+    expect(trim(replaced)).toBeUndefined()
   })
+})
+
+it.each([
+  { agent: 'edge:0.4.0', fetcher: CURRENT, release: '0.4.0', cached: 1 },
+  { agent: 'edge:0.5.0', fetcher: 'edge:0.6.0', release: '0.5.0', cached: 1 },
+  { agent: 'edge:0.6.0', fetcher: CURRENT, release: undefined, cached: 0 },
+  { agent: 'edge@sha256:old', fetcher: CURRENT, release: '', cached: 1 },
+  { agent: 'edge@sha256:old', fetcher: 'edge@sha256:old', release: undefined, cached: 2 },
+  { agent: CURRENT, fetcher: 'edge@sha256:old', release: undefined, cached: 1 },
+])('finds the old release $release for the agent $agent beside $fetcher', (row) => {
+  const pods = [aPod('agent', 'a', undefined, row.agent), aPod('agent-fetcher', 'a', undefined, row.fetcher)]
+  const cache = createCache(pods, trim)
+  expect([findOldAgents(cache, CURRENT).get('a'), cache.size]).toEqual([row.release, row.cached])
+  expect(Object.values(indexAgentPods(cache))).toEqual([new Map(), new Map(), new Map()])
 })

@@ -1,7 +1,8 @@
-// Tracks Tributary's own pods in order to explain failures: the hub's pod, and unhealthy agent pods.
+// Tracks Tributary's own pods in order to explain failures: the hub's pod, and agent pods that are unhealthy or old.
 import { LABELS, SURGE_LABEL } from '#crds/common/names.ts'
 import type { ReadonlyCache } from '../kube/cache.ts'
 import type { Node, Pod } from '../kube/resources.ts'
+import { findOldRelease } from './image-release.ts'
 import type { PodView } from './types.ts'
 import { toNodeView, toPodView, trimPod } from './views.ts'
 
@@ -17,11 +18,13 @@ const isHub = hasComponent('hub')
 const isServing = hasComponent('agent')
 const isFetching = hasComponent('agent-fetcher')
 
-/** To save memory, caches only the hub's pod and those agent pods that are unhealthy and not terminating. */
-export function trimSystemPod(pod: Pod): Pod | undefined {
+/** To save memory, caches only the hub's pod and those agent pods that are unhealthy or may be too old. */
+export function trimSystemPod(pod: Pod, edgeImage: string): Pod | undefined {
   if (isHub(pod)) return trimPod(pod)
   if (pod.metadata.deletionTimestamp !== undefined) return undefined
-  return (isServing(pod) || isFetching(pod)) && toPodView(pod).reason !== '' ? trimPod(pod) : undefined
+  if (!isServing(pod) && !isFetching(pod)) return undefined
+  const { reason, image } = toPodView(pod)
+  return reason !== '' || findOldRelease(image, [edgeImage]) !== undefined ? trimPod(pod) : undefined
 }
 
 /** Unhealthy agent pods by node: model servers, and the fetchers that download their models. */
@@ -34,9 +37,30 @@ export interface AgentPods {
 
 export function indexAgentPods(pods: ReadonlyCache<Pod>): AgentPods {
   const byNode = (matches: (pod: Pod) => boolean) =>
-    new Map(pods.list(matches).map((pod) => [toPodView(pod).node, toPodView(pod)]))
+    new Map(
+      pods
+        .list(matches)
+        .map(toPodView)
+        .flatMap((pod) => (pod.reason === '' ? [] : [[pod.node, pod]])),
+    )
   const surging = byNode((pod) => pod.metadata.labels?.[SURGE_LABEL] === 'true')
   return { serving: byNode(isServing), fetching: byNode(isFetching), surging }
+}
+
+/** By node, the release of each agent that may be too old, although the fetcher beside it reports a newer one. */
+export function findOldAgents(pods: ReadonlyCache<Pod>, edgeImage: string): ReadonlyMap<string, string> {
+  const fetchers = new Map(
+    pods
+      .list(isFetching)
+      .map(toPodView)
+      .map(({ node, image }) => [node, image]),
+  )
+  const found = new Map<string, string>()
+  for (const { node, image } of pods.list(isServing).map(toPodView)) {
+    const release = findOldRelease(image, [edgeImage, fetchers.get(node)])
+    if (release !== undefined) found.set(node, release)
+  }
+  return found
 }
 
 /** Explains why the hub may be unreachable, with a remedy. Returns undefined if its pod and node look healthy. */

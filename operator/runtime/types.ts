@@ -76,6 +76,7 @@ export interface PodView {
   /** Why a container is not running (ImagePullBackOff, CrashLoopBackOff, Unschedulable, …); empty if healthy. */
   reason: string
   message: string
+  image?: string | undefined
   /** Training pods only: the most recent start time of a running container, by the node's clock. */
   startedAt?: number | undefined
   /** Training pods only: how a container failed before its last restart. */

@@ -165,6 +165,7 @@ export const toPodView = memoize((pod: Pod): PodView => {
     deleting: pod.metadata.deletionTimestamp !== undefined,
     reason: problem?.reason ?? pod.status?.reason ?? '',
     message: problem?.message ?? pod.status?.message ?? '',
+    image: pod.spec?.containers[0]?.image,
     settingsHash: pod.metadata.labels?.[LABELS.settingsHash],
   }
 })

@@ -1,7 +1,7 @@
 // Runs the real programs of the newest release that is no longer supported.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 
-import { isOlderRelease, OLDEST_SUPPORTED_RELEASE, RELEASE } from '#federation/releases.ts'
+import { isOlderRelease, OLDEST_SUPPORTED_RELEASE } from '#federation/releases.ts'
 import { type CampaignPlan, ModelState_Phase } from '#federation/wire/generated/tributary.ts'
 import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 
@@ -13,8 +13,6 @@ import { Site } from '../testing/site.ts'
 const TOO_OLD = RELEASES.findLast((release) => isOlderRelease(VERSIONS[release], OLDEST_SUPPORTED_RELEASE))!
 const NAMED = expect.stringContaining(`runs release ${VERSIONS[TOO_OLD]}`) as unknown
 
-const NEED = { release: RELEASE, field: 'spec.newField' }
-
 let site: Site
 
 async function startHub(sources: string): Promise<void> {
@@ -23,10 +21,14 @@ async function startHub(sources: string): Promise<void> {
   await site.until(async () => (await site.model()).phase === ModelState_Phase.READY, 'admission')
 }
 
-function planZone(round?: number): CampaignPlan {
-  const { tiers, ...plan } = buildPlan(round, ['edge-a'])
+/** The image of edge-a is too old. */
+function planZone(round: number): CampaignPlan {
+  const { tiers, ...plan } = buildPlan(round, ['edge-a', 'edge-b'])
+  const participants = plan.participants.map((each) =>
+    each.node === 'edge-a' ? { ...each, imageRelease: VERSIONS[TOO_OLD] } : each,
+  )
   const east = tiers.filter(({ name }) => name === 'east').map((zone) => ({ ...zone, minimumUpdates: 1 }))
-  return { ...plan, tiers: east }
+  return { ...plan, participants, tiers: east, round: plan.round && { ...plan.round, minimumUpdates: 1 } }
 }
 
 describeRelease('the programs of release', TOO_OLD, (released) => {
@@ -76,46 +78,41 @@ describeRelease('the programs of release', TOO_OLD, (released) => {
     expect((await site.model()).agents).toMatchObject([{ failureReason: '' }])
   })
 
-  it('do no work that needs a new field, even behind an edge controller of the previous release', async () => {
+  it('do no work behind an edge controller of the previous release', async () => {
     const previous = await ensureSources(LAST_RELEASE)
     // A pod goes to the hub first, so the hub is upgraded only after the pod has found its controller.
-    const trainUnderUpgradedHub = async (pod: string): Promise<string> => {
-      await startHub(previous)
-      await site.apply(planZone(1))
-      await site.startController(previous, 'east')
-      await site.until(async () => !!(await site.campaign()).tiers[0]?.connected, 'the controller')
-      await site.startPod(pod, 'edge-a')
-      await site.waitForRound(1)
-      await startHub(PRESENT)
-      await site.apply(planZone(2))
-      const digest = await site.waitForMerge(2)
-      await site.waitForRound(2)
-      return digest
-    }
-    const expected = await trainUnderUpgradedHub(previous)
-    await site.close()
-    site = await Site.open()
-    expect(await trainUnderUpgradedHub(released())).toBe(expected)
+    await startHub(previous)
+    await site.apply(planZone(1))
+    await site.startController(previous, 'east')
+    await site.until(async () => !!(await site.campaign()).tiers[0]?.connected, 'the controller')
+    await site.startPod(released(), 'edge-a')
+    await site.startPod(previous, 'edge-b')
+    await site.waitForRound(1)
 
-    await site.apply({ ...planZone(3), need: NEED })
-    await site.until(async () => !!(await site.campaign()).tiers[0]?.problemReason, 'the reason of the zone')
-    expect(await site.campaign()).toMatchObject({
-      current: { round: 3, received: 0 },
-      tiers: [{ problemReason: 'ReleaseTooOld' }],
-    })
+    await startHub(PRESENT)
+    await site.apply(planZone(2))
+    await site.waitForRound(2)
+    const { current, participants } = await site.campaign()
+    expect(current).toMatchObject({ round: 2, received: 1, evaluations: 1 })
+    expect(participants.slice(0, 2)).toMatchObject([
+      { node: 'edge-a', updateAccepted: false, failureReason: 'ReleaseTooOld', failureMessage: NAMED },
+      { node: 'edge-b', updateAccepted: true, failureReason: '' },
+    ])
   })
 
-  it('get no version that needs a new field, even through a fetcher of this release', async () => {
+  it.each(['previous', 'current'])('get no version through a fetcher of the %s release', async (which) => {
+    const fetcher = which === 'current' ? PRESENT : await ensureSources(LAST_RELEASE)
     await startHub(PRESENT)
-    await site.startAgentPods({ server: released(), fetcher: PRESENT }, await findStablePort())
+    await site.startAgentPods({ server: released(), fetcher }, await findStablePort())
     await site.waitForAgent(1)
 
-    await site.applyModel(undefined, { need: NEED })
+    await site.applyModel(undefined, { agentImages: { releases: { 'edge-a': VERSIONS[TOO_OLD] } } })
     await site.apply({ ...buildPlan(1, ['edge-e']), tiers: [] })
     await site.startPod(PRESENT, 'edge-e')
     await site.waitForRound(1)
     await site.publish(1)
     await site.until(async () => !!(await site.model()).agents[0]?.failureReason, 'the reason of the agent')
-    expect((await site.model()).agents).toMatchObject([{ version: 1, failureReason: 'ReleaseTooOld' }])
+    const reported = { version: 1, failureReason: 'ReleaseTooOld', failureMessage: NAMED }
+    expect((await site.model()).agents).toMatchObject([reported])
   })
 })

@@ -72,7 +72,7 @@ export class ControllerSession implements Listener<AggregatorMessage> {
     const session = new ControllerSession(parts, hello)
     await campaign.locked(async () => {
       const zone = requireController(identity, campaign, hello.tier)
-      const connection = { session, sinceMs: parts.context.clock.now() }
+      const connection = { session, sinceMs: parts.context.clock.now(), release: hello.softwareVersion }
       if (session.#outdated)
         campaign.presence.controllers.connectOutdated(zone, connection, session.#outdated)
       else await campaign.presence.controllers.connect(zone, endpoint, connection)

@@ -10,6 +10,7 @@ import {
 import { toCompiledGraphs } from '#federation/wire/graphs.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { pickSumLength } from '#federation/coordinator/campaign/codec.ts'
+import { checkPodRelease, getImageReleases } from '#federation/coordinator/campaign/pod-release.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { getSettledRound } from '#federation/coordinator/placement.ts'
 import type { StartRecord } from '#federation/coordinator/store/records.ts'
@@ -91,8 +92,9 @@ function buildRoundBasis(campaign: Campaign, round: Round, members: ReadonlySet<
   const { base, learningRate, population, bestRound, clippingNorm } = round.attempt
   const counted = [...updates.get(round.number).keys()].filter((node) => members.has(node)).sort()
   // Include only nodes that are connected to the hub. Other nodes report failures directly to the controller.
-  const failed = [...round.failedInTraining()]
-    .filter((node) => members.has(node) && campaign.presence.getRoute(node).to === 'here')
+  const atHub = [...round.failedInTraining()].filter((node) => campaign.presence.getRoute(node).to === 'here')
+  const failed = [...new Set([...atHub, ...listHiddenPods(campaign)])]
+    .filter((node) => members.has(node))
     .sort()
   const deltas = rounds.get(round.number - 1)?.result?.deltas ?? []
   return {
@@ -110,13 +112,17 @@ function buildRoundBasis(campaign: Campaign, round: Round, members: ReadonlySet<
   }
 }
 
-function getMergedRound({ rounds }: Campaign, members: ReadonlySet<string>): MergedRound | undefined {
-  const merged = [...rounds.values()].filter(({ result }) => result)
+/** The pods that are too old, although their controller would give them work. */
+const listHiddenPods = (campaign: Campaign): string[] =>
+  [...getImageReleases(campaign.plan).keys()].filter((node) => checkPodRelease(campaign, node))
+
+function getMergedRound(campaign: Campaign, members: ReadonlySet<string>): MergedRound | undefined {
+  const merged = [...campaign.rounds.values()].filter(({ result }) => result)
   const newest = merged.reduce<Round | undefined>((a, b) => (a && a.number > b.number ? a : b), undefined)
   if (!newest?.result) return undefined
   const { parameters, deltas, evaluationDeadlineMs, ranges } = newest.result
   const missing = newest.closed ? [] : newest.missingEvaluations()
-  const evaluators = missing.filter((node) => members.has(node))
+  const evaluators = missing.filter((node) => members.has(node) && !checkPodRelease(campaign, node))
   const shared = { round: newest.number, parameters, deltas, evaluators, ranges }
   const { limits } = newest.attempt
   const cutOff = newest.commit?.cutOff?.filter((node) => members.has(node)) ?? []

@@ -1,5 +1,5 @@
 // Programs of 0.6.0 give no work to a peer that lacks these flags. Nothing else reads them, so delete this file and
-// reserve the fields' numbers when OLDEST_SUPPORTED_RELEASE rises.
+// reserve the fields' numbers when OLDEST_SUPPORTED_RELEASE rises. Then delete hidesReleases() and the image releases too.
 import type { AggregatorHello, CampaignState, ModelState, ParticipantHello } from './generated/tributary.ts'
 
 export const POD_FLAGS = { runsTasks: true, growsTrees: true } satisfies Partial<ParticipantHello>

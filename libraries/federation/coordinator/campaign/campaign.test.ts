@@ -142,7 +142,7 @@ describe('a node that its edge controller has abandoned', () => {
     await campaign.presence.controllers.connect(
       tier,
       { address: 'a:1', certificate: '' },
-      { session: 1, sinceMs: 0 },
+      { session: 1, sinceMs: 0, release: '0.7.0' },
     )
   })
   afterEach(() => campaign.presence.controllers.stop())

@@ -1,6 +1,21 @@
-import { checkRelease, type ReleaseProblem } from '#federation/releases.ts'
+import { checkRelease, hidesReleases, type ReleaseProblem } from '#federation/releases.ts'
+import { memoize } from '#util/memoize.ts'
 import type { Campaign } from './campaign.ts'
 
-/** Returns why the node's connected pod is too old for the campaign. */
-export const checkPodRelease = ({ plan, presence }: Campaign, node: string): ReleaseProblem | undefined =>
-  checkRelease('training pod', presence.unusualPods.get(node)?.release, plan.need)
+/** By node, the releases that the operator has read from the images of pods that may be too old. */
+export const getImageReleases = memoize(
+  ({ participants }: Campaign['plan']): ReadonlyMap<string, string> =>
+    new Map(
+      participants.flatMap(({ node, imageRelease }) =>
+        imageRelease === undefined ? [] : [[node, imageRelease]],
+      ),
+    ),
+)
+
+/** Returns why the node's pod is too old for this campaign. */
+export function checkPodRelease({ plan, presence }: Campaign, node: string): ReleaseProblem | undefined {
+  const zone = presence.getZone(node)
+  const isHidden = zone && hidesReleases(presence.controllers.getRelease(zone.name))
+  const fromImage = isHidden ? getImageReleases(plan).get(node) : undefined
+  return checkRelease('training pod', presence.unusualPods.get(node)?.release ?? fromImage, plan.need)
+}

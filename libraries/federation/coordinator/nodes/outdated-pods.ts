@@ -2,7 +2,7 @@
 // attempt, so that no round waits for it.
 import type { ParticipantFailure } from '#federation/wire/generated/tributary.ts'
 import type { Campaign } from '../campaign/campaign.ts'
-import { checkPodRelease } from '../campaign/pod-release.ts'
+import { checkPodRelease, getImageReleases } from '../campaign/pod-release.ts'
 import { recordFailure } from './node-reports.ts'
 
 const OTHER_PROTECTION = {
@@ -11,7 +11,7 @@ const OTHER_PROTECTION = {
     "the training pod's privacy settings are not the campaign's, so it gets no work: delete the pod, so that it is created again",
 }
 
-/** Returns why the node's connected pod gets no work. */
+/** Returns why the node's pod gets no work. */
 export function findObstacle(
   campaign: Campaign,
   node: string,
@@ -21,9 +21,9 @@ export function findObstacle(
 }
 
 export async function failOutdatedPods(campaign: Campaign): Promise<void> {
-  const { current, presence } = campaign
+  const { current, plan, presence } = campaign
   if (!current) return
-  for (const node of presence.unusualPods.keys()) {
+  for (const node of [...presence.unusualPods.keys(), ...getImageReleases(plan).keys()]) {
     const failure = current.awaits(node) && findObstacle(campaign, node)
     if (failure) await recordFailure(campaign, node, { round: current.number, ...failure })
   }

@@ -51,6 +51,7 @@ const PlannedNodes = z
       zone: z.string().max(253).optional(),
       certificate: z.string().max(256).optional(),
       isStarting: z.boolean().optional(),
+      imageRelease: z.string().max(64).optional(),
     }),
   )
   .max(20_000)
@@ -220,6 +221,7 @@ export const ModelPlanSchema = z.object({
   driftPeriodSeconds: z.int().min(1).optional(),
   driftLimit: z.number().gt(0).optional(),
   need: ReleaseNeed.optional(),
+  agentImages: z.object({ releases: z.record(name, z.string().max(64)) }).optional(),
   /** If absent, all versions are kept. */
   revisionHistoryLimit: z.int().min(0).optional(),
   quantization: z

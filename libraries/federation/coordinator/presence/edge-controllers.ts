@@ -32,6 +32,7 @@ interface Connection {
   /** Opaque identity of the stream. */
   readonly session: unknown
   readonly sinceMs: number
+  readonly release: string
 }
 
 interface ControllerState {
@@ -94,6 +95,11 @@ export class EdgeControllers {
 
   isConnected(zone: string): boolean {
     return this.#states.get(zone)?.connection !== undefined
+  }
+
+  /** The release of the connected controller. */
+  getRelease(zone: string): string | undefined {
+    return this.#states.get(zone)?.connection?.release
   }
 
   isOutdated(zone: string): boolean {

@@ -216,7 +216,11 @@ describe('recovery of updates lost with an edge controller', () => {
     await campaign.applyPlan(validateCampaignPlan(campaignPlan({ lateUpdates, tiers: [tier] })), 0)
     if (collects === undefined) return campaign
     const introduction = { address: 'a:1', certificate: '' }
-    await campaign.presence.controllers.connect(tier, introduction, { session: 1, sinceMs: 0 })
+    await campaign.presence.controllers.connect(tier, introduction, {
+      session: 1,
+      sinceMs: 0,
+      release: '0.7.0',
+    })
     const report = { round: collects, attempt: 1, problemReason: '', problemMessage: '', givenUp: [] }
     campaign.presence.controllers.report('east', {
       ...report,

@@ -1910,7 +1910,21 @@ export interface ModelPlan {
     | number
     | undefined;
   /** for agents; may change */
-  need?: ReleaseNeed | undefined;
+  need?:
+    | ReleaseNeed
+    | undefined;
+  /** absent: no agent's image suggests that it is too old */
+  agentImages?: ImageReleases | undefined;
+}
+
+/** By node, the release that an image's tag names, or an empty string if it names none. See hidesReleases() in releases.ts. */
+export interface ImageReleases {
+  releases: { [key: string]: string };
+}
+
+export interface ImageReleases_ReleasesEntry {
+  key: string;
+  value: string;
 }
 
 /** The oldest release that understands a plan's work. Absent if the oldest supported release does (federation/releases.ts). */
@@ -2554,7 +2568,11 @@ export interface Participant {
     | string
     | undefined;
   /** only with offline_seconds: the node is Ready, and its pod does not run yet */
-  isStarting?: boolean | undefined;
+  isStarting?:
+    | boolean
+    | undefined;
+  /** as in ImageReleases; only for a pod in a zone that may be too old */
+  imageRelease?: string | undefined;
 }
 
 export interface RoundPlan {
@@ -18033,6 +18051,7 @@ function createBaseModelPlan(): ModelPlan {
     driftPeriodSeconds: undefined,
     driftLimit: undefined,
     need: undefined,
+    agentImages: undefined,
   };
 }
 
@@ -18097,6 +18116,9 @@ export const ModelPlan: MessageFns<ModelPlan> = {
     }
     if (message.need !== undefined) {
       ReleaseNeed.encode(message.need, writer.uint32(162).fork()).join();
+    }
+    if (message.agentImages !== undefined) {
+      ImageReleases.encode(message.agentImages, writer.uint32(170).fork()).join();
     }
     return writer;
   },
@@ -18274,6 +18296,14 @@ export const ModelPlan: MessageFns<ModelPlan> = {
             message.need = ReleaseNeed.decode(reader, reader.uint32());
             continue;
           }
+          case 21: {
+            if (tag !== 170) {
+              break;
+            }
+
+            message.agentImages = ImageReleases.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -18321,6 +18351,142 @@ export const ModelPlan: MessageFns<ModelPlan> = {
     message.need = (object.need !== undefined && object.need !== null)
       ? ReleaseNeed.fromPartial(object.need)
       : undefined;
+    message.agentImages = (object.agentImages !== undefined && object.agentImages !== null)
+      ? ImageReleases.fromPartial(object.agentImages)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseImageReleases(): ImageReleases {
+  return { releases: {} };
+}
+
+export const ImageReleases: MessageFns<ImageReleases> = {
+  encode(message: ImageReleases, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    globalThis.Object.entries(message.releases).forEach(([key, value]: [string, string]) => {
+      ImageReleases_ReleasesEntry.encode({ key: key as any, value }, writer.uint32(10).fork()).join();
+    });
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ImageReleases {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseImageReleases();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            const entry1 = ImageReleases_ReleasesEntry.decode(reader, reader.uint32());
+            if (entry1.value !== undefined) {
+              message.releases[entry1.key] = entry1.value;
+            }
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ImageReleases>): ImageReleases {
+    return ImageReleases.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ImageReleases>): ImageReleases {
+    const message = createBaseImageReleases();
+    message.releases = (globalThis.Object.entries(object.releases ?? {}) as [string, string][]).reduce(
+      (acc: { [key: string]: string }, [key, value]: [string, string]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.String(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    return message;
+  },
+};
+
+function createBaseImageReleases_ReleasesEntry(): ImageReleases_ReleasesEntry {
+  return { key: "", value: "" };
+}
+
+export const ImageReleases_ReleasesEntry: MessageFns<ImageReleases_ReleasesEntry> = {
+  encode(message: ImageReleases_ReleasesEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== "") {
+      writer.uint32(18).string(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ImageReleases_ReleasesEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseImageReleases_ReleasesEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.value = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ImageReleases_ReleasesEntry>): ImageReleases_ReleasesEntry {
+    return ImageReleases_ReleasesEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ImageReleases_ReleasesEntry>): ImageReleases_ReleasesEntry {
+    const message = createBaseImageReleases_ReleasesEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? "";
     return message;
   },
 };
@@ -22730,7 +22896,7 @@ export const SurveyPlan: MessageFns<SurveyPlan> = {
 };
 
 function createBaseParticipant(): Participant {
-  return { node: "", pod: "", zone: undefined, certificate: undefined, isStarting: undefined };
+  return { node: "", pod: "", zone: undefined, certificate: undefined, isStarting: undefined, imageRelease: undefined };
 }
 
 export const Participant: MessageFns<Participant> = {
@@ -22749,6 +22915,9 @@ export const Participant: MessageFns<Participant> = {
     }
     if (message.isStarting !== undefined) {
       writer.uint32(40).bool(message.isStarting);
+    }
+    if (message.imageRelease !== undefined) {
+      writer.uint32(50).string(message.imageRelease);
     }
     return writer;
   },
@@ -22806,6 +22975,14 @@ export const Participant: MessageFns<Participant> = {
             message.isStarting = reader.bool();
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.imageRelease = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -22828,6 +23005,7 @@ export const Participant: MessageFns<Participant> = {
     message.zone = object.zone ?? undefined;
     message.certificate = object.certificate ?? undefined;
     message.isStarting = object.isStarting ?? undefined;
+    message.imageRelease = object.imageRelease ?? undefined;
     return message;
   },
 };

@@ -1,0 +1,16 @@
+// A fetcher reports for the agent beside it, and an edge controller for its training pods. A reporter of 0.6.0 does not
+// pass on the release of that other program, so the operator reads it from the pod's image.
+import { isOlderRelease, OLDEST_SUPPORTED_RELEASE } from '#federation/releases.ts'
+
+/**
+ * Returns the release that the image's tag names, if it is too old. A digest or a custom tag gives '', an unknown release.
+ * @param vouched images whose release the hub learns in another way: the current one, and that of the reporter
+ */
+export function findOldRelease(
+  image: string | undefined,
+  vouched: readonly (string | undefined)[],
+): string | undefined {
+  if (image === undefined || vouched.includes(image)) return undefined
+  const release = /:v?(\d{1,6}\.\d{1,6}\.\d{1,6})\b[^/]*$/.exec(image)?.[1] ?? ''
+  return isOlderRelease(release, OLDEST_SUPPORTED_RELEASE) ? release : undefined
+}
