@@ -8,6 +8,7 @@ import { type Entries, KEY_KINDS, type KeyName, type Keyring } from '#operator/b
 import type { TrustReport } from '#operator/bootstrap/trust.ts'
 import type { Pod, Secret } from '#operator/kube/resources.ts'
 import { followsTrust } from '#operator/runtime/changed-keys.ts'
+import { findOwnContainer } from '#operator/runtime/own-container.ts'
 
 export interface Fleet {
   readonly report: TrustReport | undefined
@@ -58,10 +59,10 @@ interface Evidence {
 
 const componentOf = (pod: Pod): string => pod.metadata.labels?.[LABELS.component] ?? ''
 /** A tag may name different images on different nodes, so the ID comes first. A pod has one once it has started. */
-const listImages = ({ spec, status }: Pod): string[] =>
+const listImages = (pod: Pod): string[] =>
   [
-    status?.containerStatuses?.find(({ name }) => name === spec?.containers[0]?.name)?.imageID,
-    spec?.containers[0]?.image,
+    pod.status?.containerStatuses?.find(({ name }) => name === findOwnContainer(pod)?.name)?.imageID,
+    findOwnContainer(pod)?.image,
   ].flatMap((image) => (image === '' ? [] : (image ?? [])))
 const listIds = (name: KeyName, pem = ''): string[] =>
   tryCall(() => KEY_KINDS[name].parseBundle(pem).map(({ id }) => id)) ?? []
@@ -125,7 +126,7 @@ function readLoaded(
 ): Loaded | undefined {
   if (componentOf(pod) === (name === 'signing' ? 'agent' : 'agent-fetcher'))
     return readReported(name, pod, report)
-  const variable = pod.spec?.containers[0]?.env?.find((each) => each.name === 'TRIBUTARY_HUB_CA')?.value
+  const variable = findOwnContainer(pod)?.env?.find((each) => each.name === 'TRIBUTARY_HUB_CA')?.value
   if (name === 'signing' || variable === undefined) return undefined
   return inferAuthorities(pod, variable, evidence)
 }

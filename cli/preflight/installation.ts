@@ -4,6 +4,7 @@ import { DEFAULT_SYSTEM_NAMESPACE } from '#insights/snapshot.ts'
 import { sleep } from '#util/sleep.ts'
 import { TRUST_CONFIG_MAP } from '#operator/bootstrap/trust.ts'
 import { configMaps, type Pod } from '#operator/kube/resources.ts'
+import { findOwnContainer } from '#operator/runtime/own-container.ts'
 import { toPodView } from '#operator/runtime/views.ts'
 import { parseOperatorEnvironment, toPodSettings } from '#operator/settings.ts'
 import { readSystem } from '../cluster/system.ts'
@@ -34,7 +35,7 @@ async function readInstallation(reader: Session['reader']): Promise<Installation
   const hub = findReady(pods as Pod[], 'hub')
   if (typeof operator === 'string') return operator
   if (typeof hub === 'string' || !authority) return typeof hub === 'string' ? hub : TRUST_CONFIG_MAP
-  const variables = operator.spec?.containers[0]?.env?.map(({ name, value = '' }) => [name, value] as const)
+  const variables = findOwnContainer(operator)?.env?.map(({ name, value = '' }) => [name, value] as const)
   const fromPod = { POD_NAME: operator.metadata.name, POD_NAMESPACE: system }
   const values = parseOperatorEnvironment({ ...Object.fromEntries(variables ?? []), ...fromPod })
   const readingsDir = values.TRIBUTARY_COLLECTOR.storePath

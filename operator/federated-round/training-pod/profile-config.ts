@@ -2,6 +2,7 @@
 import type { RateLimits } from '#crds/device-profile/link.ts'
 import { type CampaignType, getType } from '#federation/campaign-types.ts'
 import type { EnvironmentVariable, Pod, PodSpec, Volume } from '#operator/kube/resources.ts'
+import { findOwnContainer } from '#operator/runtime/own-container.ts'
 import { memoize } from '#util/memoize.ts'
 import type { TrainingPod } from '../types.ts'
 
@@ -93,12 +94,12 @@ export function buildRateLimitEnv({
 }
 
 /** Extracts the fields of a pod that `actualConfigKey` reads. */
-export function pickProfileFields({ spec }: Pod): Pick<PodSpec, 'containers' | 'volumes'> {
-  const [container] = spec?.containers ?? []
+export function pickProfileFields(pod: Pod): Pick<PodSpec, 'containers' | 'volumes'> {
+  const container = findOwnContainer(pod)
   const env = container?.env?.filter(({ name }) => VARIABLES.includes(name))
   return {
     containers: container ? [{ name: container.name, image: container.image, env }] : [],
-    volumes: spec?.volumes?.filter(({ name }) => HOST_VOLUMES.includes(name)),
+    volumes: pod.spec?.volumes?.filter(({ name }) => HOST_VOLUMES.includes(name)),
   }
 }
 

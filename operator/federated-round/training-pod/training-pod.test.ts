@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Pod } from '#operator/kube/resources.ts'
 import { aNode, aProfile, aCampaign, anObservation } from '#operator/testing/builders.ts'
-import { trimPod } from '#operator/runtime/views.ts'
+import { toTrainingPodView, trimPod } from '#operator/runtime/views.ts'
 import { decide } from '../decide.ts'
 import type { TrainingPod } from '../types.ts'
 import { findCandidates } from '../participants/participants.ts'
@@ -177,6 +177,13 @@ describe('training pod environment', () => {
       for (const other of others) expect(desiredConfigKey(other)).not.toBe(actualKey)
     },
   )
+
+  it('keeps its config key and image if a service mesh puts its proxy first', () => {
+    const pod = buildTrainingPod(aCampaign(), POD, SETTINGS) as Pod
+    pod.spec?.containers.unshift({ name: 'proxy', image: 'proxy:1', env: [{ name: 'MESH', value: '1' }] })
+    const expected = { configKey: desiredConfigKey(POD), image: SETTINGS.image }
+    expect(toTrainingPodView(trimPod(pod))).toMatchObject(expected)
+  })
 
   it('includes the data set path', () => {
     // The text must match exactly: any difference would replace the pods that an older operator created.

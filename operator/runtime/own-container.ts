@@ -1,0 +1,7 @@
+import type { Container, Pod } from '../kube/resources.ts'
+
+/** Returns Tributary's container. It is not always the first, because a service mesh may put its proxy before it. */
+export function findOwnContainer({ spec }: Pod): Container | undefined {
+  const isOwn = ({ env }: Container) => env?.some(({ name }) => name.startsWith('TRIBUTARY_'))
+  return spec?.containers.find(isOwn) ?? spec?.containers[0]
+}
