@@ -59,23 +59,29 @@ describe('a campaign', () => {
   })
 
   it.each([
-    { controller: OLDEST, failed: ['a'] },
-    { controller: RELEASE, failed: [] },
-  ])('keeps a controller of $controller from asking $failed, whose image is too old', async (row) => {
-    const participants = campaignPlan().participants.map((each) =>
-      each.node === 'a' ? { ...each, imageRelease: TOO_OLD } : each,
-    )
-    const round = { ...campaignPlan().round!, minimumUpdates: 1 }
-    await scenario.applyCampaign({ participants, round, tiers: [tierNode('east', ['a', 'b'])] })
-    const controller = new TestEdgeController(scenario, 'east', { softwareVersion: row.controller })
-    const plan = await controller.waitFor(({ basis }) => basis !== undefined)
-    expect(plan.basis?.failed).toEqual(row.failed)
-    const listTooOld = async (): Promise<string[]> =>
-      (await scenario.campaign()).participants.flatMap((each) =>
-        each.failureReason === 'ReleaseTooOld' ? each.node : [],
+    { controller: OLDEST, hello: undefined, failed: ['a'] },
+    { controller: OLDEST, hello: RELEASE, failed: [] },
+    { controller: RELEASE, hello: undefined, failed: [] },
+  ])(
+    'fails $failed for an old image behind a controller of $controller, after the hello $hello',
+    async (row) => {
+      const participants = campaignPlan().participants.map((each) =>
+        each.node === 'a' ? { ...each, imageRelease: TOO_OLD } : each,
       )
-    await expect.poll(listTooOld).toEqual(row.failed)
-  })
+      const round = { ...campaignPlan().round!, minimumUpdates: 1 }
+      await scenario.applyCampaign({ participants, round, tiers: [tierNode('east', ['a', 'b'])] })
+      const pod = row.hello && connect('a', row.hello)
+      if (pod) await until(() => pod.assignments.length > 0)
+      const controller = new TestEdgeController(scenario, 'east', { softwareVersion: row.controller })
+      const plan = await controller.waitFor(({ basis }) => basis !== undefined)
+      expect(plan.basis?.failed).toEqual(row.failed)
+      const listTooOld = async (): Promise<string[]> =>
+        (await scenario.campaign()).participants.flatMap((each) =>
+          each.failureReason === 'ReleaseTooOld' ? each.node : [],
+        )
+      await expect.poll(listTooOld).toEqual(row.failed)
+    },
+  )
 })
 
 describe('an agent', () => {

@@ -9,11 +9,13 @@ it.each([
   ['edge-agent:v0.5.0-arm64', '0.5.0'],
   [`edge-agent:0.5.0@${DIGEST}`, '0.5.0'],
   ['edge-agent:0.6.0', undefined],
-  ['edge-agent:0.10.0', undefined],
+  ['edge-agent:0.6.0_b1', undefined],
+  ['edge-agent:2026.03.01', ''],
   [`edge-agent@${DIGEST}`, ''],
   ['edge-agent:latest', ''],
   ['10.0.0.1:5000/edge-agent', ''],
   ['vouched:0.1.0', undefined],
+  ['mirror.example/vouched:0.1.0', undefined],
   [undefined, undefined],
 ])('reads the image %s as the old release %j', (image, release) => {
   expect(findOldRelease(image, ['vouched:0.1.0', undefined])).toBe(release)

@@ -95,3 +95,12 @@ it.each([
   expect([findOldAgents(cache, CURRENT).get('a'), cache.size]).toEqual([row.release, row.cached])
   expect(Object.values(indexAgentPods(cache))).toEqual([new Map(), new Map(), new Map()])
 })
+
+it('finds an old agent that is terminating, because its node may still reach the hub', () => {
+  const pod = aPod('agent', 'a', 'Error', 'edge:0.5.0')
+  const cache = createCache(
+    [{ ...pod, metadata: { ...pod.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } }],
+    trim,
+  )
+  expect([findOldAgents(cache, CURRENT).get('a'), indexAgentPods(cache).serving.size]).toEqual(['0.5.0', 0])
+})

@@ -18,13 +18,15 @@ const isHub = hasComponent('hub')
 const isServing = hasComponent('agent')
 const isFetching = hasComponent('agent-fetcher')
 
+/** The exit code of a pod that is being replaced is no problem. */
+const isUnhealthy = ({ reason, deleting }: PodView): boolean => reason !== '' && !deleting
+
 /** To save memory, caches only the hub's pod and those agent pods that are unhealthy or may be too old. */
 export function trimSystemPod(pod: Pod, edgeImage: string): Pod | undefined {
   if (isHub(pod)) return trimPod(pod)
-  if (pod.metadata.deletionTimestamp !== undefined) return undefined
   if (!isServing(pod) && !isFetching(pod)) return undefined
-  const { reason, image } = toPodView(pod)
-  return reason !== '' || findOldRelease(image, [edgeImage]) !== undefined ? trimPod(pod) : undefined
+  const view = toPodView(pod)
+  return isUnhealthy(view) || findOldRelease(view.image, [edgeImage]) !== undefined ? trimPod(pod) : undefined
 }
 
 /** Unhealthy agent pods by node: model servers, and the fetchers that download their models. */
@@ -41,7 +43,8 @@ export function indexAgentPods(pods: ReadonlyCache<Pod>): AgentPods {
       pods
         .list(matches)
         .map(toPodView)
-        .flatMap((pod) => (pod.reason === '' ? [] : [[pod.node, pod]])),
+        .filter(isUnhealthy)
+        .map((pod) => [pod.node, pod]),
     )
   const surging = byNode((pod) => pod.metadata.labels?.[SURGE_LABEL] === 'true')
   return { serving: byNode(isServing), fetching: byNode(isFetching), surging }

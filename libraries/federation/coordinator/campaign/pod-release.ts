@@ -17,5 +17,7 @@ export function checkPodRelease({ plan, presence }: Campaign, node: string): Rel
   const zone = presence.getZone(node)
   const isHidden = zone && hidesReleases(presence.controllers.getRelease(zone.name))
   const fromImage = isHidden ? getImageReleases(plan).get(node) : undefined
-  return checkRelease('training pod', presence.unusualPods.get(node)?.release ?? fromImage, plan.need)
+  // A pod states its release when it asks the hub for its controller, and that counts more than its image.
+  const hidden = fromImage === undefined ? undefined : (presence.get(node).release ?? fromImage)
+  return checkRelease('training pod', presence.unusualPods.get(node)?.release ?? hidden, plan.need)
 }

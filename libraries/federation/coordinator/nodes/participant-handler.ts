@@ -44,7 +44,14 @@ export class ParticipantHandler {
     this.#helloRound = hello.round
     const { round, retrains, isEvaluator, softwareVersion: release } = hello
     const kept = sanitizeKeptUpdates(hello.kept)
-    this.#updatePresence({ stream: this, trainsFrom: round, kept, isParticipant: !isEvaluator, retrains })
+    this.#updatePresence({
+      stream: this,
+      trainsFrom: round,
+      kept,
+      isParticipant: !isEvaluator,
+      retrains,
+      release,
+    })
     const pod = { release, lacksProtection: lacksProtection(campaign.plan, hello) }
     if (release === RELEASE && !pod.lacksProtection) campaign.presence.unusualPods.delete(node)
     else campaign.presence.unusualPods.set(node, pod)

@@ -32,6 +32,7 @@ export interface NodeRecord {
   readonly isParticipant?: boolean | undefined
   /** From the pod's last hello. */
   readonly retrains?: boolean | undefined
+  readonly release?: string
 }
 
 const UNKNOWN: NodeRecord = {
