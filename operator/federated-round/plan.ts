@@ -87,7 +87,7 @@ function buildParticipant(observed: Observation, node: string): Participant {
   }
 }
 
-/** The pods in zones that may be too old, although their edge controller is not. By node. */
+/** The pods in zones that may be too old, whatever their edge controller reports. By node. */
 function findOldPods(
   { pods, edgeControllers, edgeImage }: Observation,
   tiers: readonly TierNode[],

@@ -14,9 +14,11 @@ it.each([
   [`edge-agent@${DIGEST}`, ''],
   ['edge-agent:latest', ''],
   ['10.0.0.1:5000/edge-agent', ''],
-  ['vouched:0.1.0', undefined],
-  ['mirror.example/vouched:0.1.0', undefined],
+  ['vouched:0.1.42', undefined],
+  ['mirror.example/vouched:0.1.42', undefined],
+  ['edge-agent:0.1.42', ''],
+  ['edge-agent:1.0.0', ''],
   [undefined, undefined],
 ])('reads the image %s as the old release %j', (image, release) => {
-  expect(findOldRelease(image, ['vouched:0.1.0', undefined])).toBe(release)
+  expect(findOldRelease(image, ['vouched:0.1.42', undefined])).toBe(release)
 })

@@ -7,16 +7,17 @@ const dropRegistry = (image: string): string => image.slice(image.lastIndexOf('/
 
 /**
  * Returns the release that the image's tag names, if it is too old. A digest or a custom tag gives '', an unknown release.
- * @param vouched images whose release the hub learns in another way: the current one, and that of the reporter
+ * @param vouched images that need no release in their tag: the current one, and that of the reporter
  */
 export function findOldRelease(
   image: string | undefined,
   vouched: readonly (string | undefined)[],
 ): string | undefined {
-  const name = dropRegistry(image ?? '')
-  if (name === '' || vouched.some((each = '') => dropRegistry(each) === name)) return undefined
-  const release = /:v?(\d{1,6}\.\d{1,6}\.\d{1,6})/.exec(name)?.[1] ?? ''
-  // A higher number, such as a date, is not one of Tributary's releases.
-  if (isOlderRelease(RELEASE, release)) return ''
+  if (image === undefined) return undefined
+  const name = dropRegistry(image)
+  // Other numbers, such as a date or 0.1.42, are not Tributary's releases.
+  const release = /:v?(\d{1,6}\.\d{1,6}\.0)(?!\d)/.exec(name)?.[1]
+  if (release === undefined || isOlderRelease(RELEASE, release))
+    return vouched.some((each = '') => dropRegistry(each) === name) ? undefined : ''
   return isOlderRelease(release, OLDEST_SUPPORTED_RELEASE) ? release : undefined
 }

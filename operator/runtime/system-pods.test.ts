@@ -85,6 +85,7 @@ describe('trimSystemPod', () => {
 it.each([
   { agent: 'edge:0.4.0', fetcher: CURRENT, release: '0.4.0', cached: 1 },
   { agent: 'edge:0.5.0', fetcher: 'edge:0.6.0', release: '0.5.0', cached: 1 },
+  { agent: 'edge:0.5.0', fetcher: 'edge:0.5.0', release: '0.5.0', cached: 2 },
   { agent: 'edge:0.6.0', fetcher: CURRENT, release: undefined, cached: 0 },
   { agent: 'edge@sha256:old', fetcher: CURRENT, release: '', cached: 1 },
   { agent: 'edge@sha256:old', fetcher: 'edge@sha256:old', release: undefined, cached: 2 },

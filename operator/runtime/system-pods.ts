@@ -50,7 +50,7 @@ export function indexAgentPods(pods: ReadonlyCache<Pod>): AgentPods {
   return { serving: byNode(isServing), fetching: byNode(isFetching), surging }
 }
 
-/** By node, the release of each agent that may be too old, although the fetcher beside it reports a newer one. */
+/** By node, the release of each agent that may be too old, whatever the fetcher beside it reports. */
 export function findOldAgents(pods: ReadonlyCache<Pod>, edgeImage: string): ReadonlyMap<string, string> {
   const fetchers = new Map(
     pods
