@@ -16,7 +16,9 @@ import { assessSituation } from './situation.ts'
 
 it.each([
   [['ReleaseTooOld', 'ReleaseTooOld'], 'planning'],
+  [['ReleaseTooOld', ''], 'planning'],
   [['ReleaseTooOld', 'TrainingDiverged'], 'ended'],
+  [['', ''], 'ended'],
   [['TrainingDiverged', 'TrainingDiverged'], 'ended'],
 ])('after its last attempt with the failures %j, a campaign is %s', (reasons, kind) => {
   const campaign = aCampaign({ completion: { minUpdates: 2, maxAttempts: 1, deadlineSeconds: 60 } })

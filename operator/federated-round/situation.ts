@@ -236,11 +236,7 @@ function checkAttemptsExhausted(observed: Observation): Situation | undefined {
   // Late updates may complete the quorum after the attempt has closed. Allow one extra attempt to merge them.
   const attempts = short.received < minUpdates ? maxAttempts : maxAttempts + 1
   if (short.attempt < attempts) return undefined
-  // An upgrade must not end a campaign whose quorum returns as soon as its old pods are replaced.
-  const tooOld = getParticipantStates(observed).filter(
-    ({ failureReason }) => failureReason === RELEASE_TOO_OLD,
-  )
-  if (tooOld.length > 0 && short.received + tooOld.length >= minUpdates) return undefined
+  if (awaitsUpgrade(observed)) return undefined
   const details = { receivedUpdates: short.received, requiredUpdates: minUpdates }
   return toFailed(
     withNodeFailure(observed, {
@@ -248,6 +244,18 @@ function checkAttemptsExhausted(observed: Observation): Situation | undefined {
       details,
     }),
   )
+}
+
+/**
+ * An upgrade must not end a campaign whose quorum may return once its old pods are replaced. Nodes without an update
+ * count too, because an attempt ends as soon as its quorum is out of reach, while they are still training.
+ */
+function awaitsUpgrade(observed: Observation): boolean {
+  const able = getParticipantStates(observed).filter(
+    ({ updateAccepted, failureReason }) => updateAccepted || ['', RELEASE_TOO_OLD].includes(failureReason),
+  )
+  const hasOld = able.some(({ failureReason }) => failureReason === RELEASE_TOO_OLD)
+  return hasOld && able.length >= observed.campaign.spec.completion.minUpdates
 }
 
 /** Without backoff, a brief outage could exhaust all attempts within a second. */
