@@ -58,6 +58,20 @@ describe('a campaign', () => {
     expect(again.assignments).toEqual([])
   })
 
+  it('fails the nodes of a controller that is too old, unless they are connected to the hub', async () => {
+    await scenario.applyCampaign({ tiers: [tierNode('east', ['a', 'b'])] })
+    const direct = connect('b', RELEASE)
+    await until(() => direct.assignments.length > 0)
+    const controller = new TestEdgeController(scenario, 'east', { softwareVersion: TOO_OLD })
+    await until(async () => (await scenario.campaign()).participants[0]?.failureReason === 'ReleaseTooOld')
+    const failureMessage = expect.stringContaining(`the edge controller runs release ${TOO_OLD}`) as unknown
+    expect((await scenario.campaign()).participants).toMatchObject([
+      { failureMessage },
+      { failureReason: '' },
+    ])
+    expect(controller.assignments).toEqual([])
+  })
+
   it.each([
     { controller: OLDEST, hello: undefined, failed: ['a'] },
     { controller: OLDEST, hello: RELEASE, failed: [] },

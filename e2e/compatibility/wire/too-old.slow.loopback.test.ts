@@ -53,14 +53,20 @@ describeRelease('the programs of release', TOO_OLD, (released) => {
     await site.applyModel()
     const { tiers, round, ...plan } = buildPlan(1, ['edge-a', 'edge-e'])
     const east = tiers.filter(({ name }) => name === 'east')
-    await site.apply({ ...plan, tiers: east, round: round && { ...round, minimumUpdates: 1 } })
+    await site.apply({ ...plan, tiers: east, round: undefined })
     await site.startController(released(), 'east')
     await site.startPod(released(), 'edge-e')
+    await site.startPod(PRESENT, 'edge-a')
+    const isConnected = async (): Promise<boolean> => {
+      const { participants, tiers } = await site.campaign()
+      return [...participants, ...tiers].filter(({ connected }) => connected).length === 3
+    }
+    await site.until(isConnected, 'the pods and the controller')
+    await site.apply({ ...plan, tiers: east, round: round && { ...round, minimumUpdates: 1 } })
     const findOldPod = async () => (await site.campaign()).participants.find(({ node }) => node === 'edge-e')
     await site.until(async () => !!(await findOldPod())?.failureReason, 'the reason of the pod')
     expect(await findOldPod()).toMatchObject({ failureReason: 'ReleaseTooOld', failureMessage: NAMED })
 
-    await site.startPod(PRESENT, 'edge-a')
     await site.waitForRound(1)
     expect(await site.campaign()).toMatchObject({
       current: { received: 1 },
