@@ -171,7 +171,7 @@ const PARTICIPANT: Texts = {
   SiteRefused: 'pi-2: site refused',
   SummaryRefused: 'pi-2: summary refused',
   EvaluationRefused: 'pi-2: evaluation refused',
-  ReleaseTooOld: 'pi-2 runs a release that is too old',
+  ReleaseTooOld: 'pi-2 depends on a release that is too old',
   ProtectionNotSupported: 'the pod on pi-2 has other privacy settings',
   GroupNotOpened: 'pi-2: group not opened',
   GroupSumImplausible: 'pi-2: group sum implausible',

@@ -83,10 +83,10 @@ export const OF_PARTICIPANTS: Readonly<Record<string, NodeAdvice>> = {
   SummaryRefused: warning('The hub rejected invalid data statistics.', "Check the node's data.", POD_LOG),
   EvaluationRefused: warning('The hub rejected invalid metrics.', "Check the node's data.", POD_LOG),
   ReleaseTooOld: {
-    brief: '{node} runs a release that is too old',
+    brief: '{node} depends on a release that is too old',
     ...needsPod(
-      'The training pod or site runs a release that is too old for this campaign, so it gets no work.',
-      "Delete the pod, so that it is created again. If the reason stays, remove or update the tag in the chart's image.edgeAgent.",
+      'The training pod, its edge controller or the site is too old for this campaign, so the node gets no work.',
+      "Delete the old program's pod; status.tiers names those of the controllers. If the reason stays, remove or update the tag in the chart's image.edgeAgent.",
       DELETE_POD,
     ),
   },
@@ -247,7 +247,7 @@ export const OF_AGENTS: Readonly<Record<string, NodeAdvice>> = {
     brief: 'the agent on {node} is too old',
     ...warning(
       'The agent or its fetcher runs a release that is too old for this model. It keeps serving, but gets no new version.',
-      "Remove or update the tag in the chart's image.edgeAgent, and check that the node has the new image.",
+      "With agent.updateStrategy OnDelete, delete the node's agent and fetcher pods. Otherwise remove or update the tag in the chart's image.edgeAgent, and check that the node has the new image.",
       DESCRIBE_AGENT,
     ),
   },
