@@ -13,7 +13,7 @@ const aNode = (name: string, fields = {}) => ({
 })
 const aCloudPod = (name: string, status: object = READY) => ({
   metadata: { name, labels: { [LABELS.component]: name } },
-  spec: { nodeName: 'server' },
+  spec: { nodeName: 'server', containers: [] },
   status,
 })
 
@@ -24,7 +24,7 @@ function aTestPod(node: string, data: object = { running: {} }, check: object = 
     { name: 'data', state: data },
   ]
   const metadata = { name: `test-${node}`, ownerReferences: [{ name: HELM_TEST_NAME }] }
-  return { metadata, spec: { nodeName: node }, status: { containerStatuses } }
+  return { metadata, spec: { nodeName: node, containers: [] }, status: { containerStatuses } }
 }
 
 const CLOUD = [aCloudPod('operator'), aCloudPod('hub')]

@@ -377,7 +377,12 @@ describe('the hub', () => {
     const labels = { 'app.kubernetes.io/component': 'hub' }
     put(
       ownPods,
-      anObject('hub', { nodeName: 'cloud-1' }, { phase: 'Running', containerStatuses }, { labels }) as Pod,
+      anObject(
+        'hub',
+        { nodeName: 'cloud-1', containers: [] },
+        { phase: 'Running', containerStatuses },
+        { labels },
+      ) as Pod,
     )
     expect(await scrape('hub_pod_problem')).toEqual(['{reason="CrashLoopBackOff"} 1'])
   })
