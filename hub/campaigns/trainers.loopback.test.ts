@@ -186,9 +186,10 @@ describe('older programs', () => {
     const zone = tierNode('east', ['a', 'b'])
     await scenario.applyCampaign(plan(1, { tiers: [zone] }))
     const a = connect('a')
-    await a.waitForIdle('WaitingForController')
+    const b = connect('b')
+    await Promise.all([a, b].map((pod) => pod.waitForIdle('WaitingForController')))
     const old = new TestEdgeController(scenario, 'east', { softwareVersion: '0.5.0' })
-    await a.waitFor('train')
+    await Promise.all([a, b].map((pod) => pod.waitFor('train')))
     expect((await scenario.campaign()).tiers).toMatchObject([
       { connected: true, problemReason: 'ReleaseTooOld' },
     ])
