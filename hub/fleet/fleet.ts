@@ -134,8 +134,9 @@ export class Fleet {
 
   /** Records an agent's report. Models that the node should not serve are ignored. */
   report(node: string, { release, served }: NodeReport, lastReportMs = this.#context.clock.now()): void {
+    const actual = this.getRelease(node, release)
     for (const model of this.#getModels(node)) {
-      const problem = checkRelease('agent', this.getRelease(node, release), model.plan.need)
+      const problem = checkRelease('agent', actual, model.plan.need)
       const found = served.find(({ namespace, name }) => isNamed(model, namespace, name))
       const report = problem ? withProblem(found, problem) : (found ?? clearOldProblem(model, node))
       if (!model.isActive || !report) continue

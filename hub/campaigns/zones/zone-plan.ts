@@ -92,10 +92,10 @@ function buildRoundBasis(campaign: Campaign, round: Round, members: ReadonlySet<
   const { base, learningRate, population, bestRound, clippingNorm } = round.attempt
   const counted = [...updates.get(round.number).keys()].filter((node) => members.has(node)).sort()
   // Include only nodes that are connected to the hub. Other nodes report failures directly to the controller.
-  const atHub = [...round.failedInTraining()].filter((node) => campaign.presence.getRoute(node).to === 'here')
-  const failed = [...new Set([...atHub, ...listHiddenPods(campaign)])]
-    .filter((node) => members.has(node))
-    .sort()
+  const atHub = [...round.failedInTraining()].filter(
+    (node) => members.has(node) && campaign.presence.getRoute(node).to === 'here',
+  )
+  const failed = [...new Set([...atHub, ...listHiddenPods(campaign, members)])].sort()
   const deltas = rounds.get(round.number - 1)?.result?.deltas ?? []
   return {
     round: round.number,
@@ -113,8 +113,10 @@ function buildRoundBasis(campaign: Campaign, round: Round, members: ReadonlySet<
 }
 
 /** The pods that are too old, although their controller would give them work. */
-const listHiddenPods = (campaign: Campaign): string[] =>
-  [...getImageReleases(campaign.plan).keys()].filter((node) => checkPodRelease(campaign, node))
+function listHiddenPods(campaign: Campaign, members: ReadonlySet<string>): string[] {
+  const suspects = members.intersection(getImageReleases(campaign.plan))
+  return [...suspects].filter((node) => checkPodRelease(campaign, node))
+}
 
 function getMergedRound(campaign: Campaign, members: ReadonlySet<string>): MergedRound | undefined {
   const merged = [...campaign.rounds.values()].filter(({ result }) => result)
