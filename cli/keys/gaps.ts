@@ -59,11 +59,11 @@ interface Evidence {
 
 const componentOf = (pod: Pod): string => pod.metadata.labels?.[LABELS.component] ?? ''
 /** A tag may name different images on different nodes, so the ID comes first. A pod has one once it has started. */
-const listImages = (pod: Pod): string[] =>
-  [
-    pod.status?.containerStatuses?.find(({ name }) => name === findOwnContainer(pod)?.name)?.imageID,
-    findOwnContainer(pod)?.image,
-  ].flatMap((image) => (image === '' ? [] : (image ?? [])))
+function listImages(pod: Pod): string[] {
+  const own = findOwnContainer(pod)
+  const id = pod.status?.containerStatuses?.find(({ name }) => name === own?.name)?.imageID
+  return [id, own?.image].flatMap((image) => (image === '' ? [] : (image ?? [])))
+}
 const listIds = (name: KeyName, pem = ''): string[] =>
   tryCall(() => KEY_KINDS[name].parseBundle(pem).map(({ id }) => id)) ?? []
 
