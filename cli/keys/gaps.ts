@@ -8,7 +8,7 @@ import { type Entries, KEY_KINDS, type KeyName, type Keyring } from '#operator/b
 import type { TrustReport } from '#operator/bootstrap/trust.ts'
 import type { Pod, Secret } from '#operator/kube/resources.ts'
 import { followsTrust } from '#operator/runtime/changed-keys.ts'
-import { findOwnContainer } from '#operator/runtime/own-container.ts'
+import { findImageId, findOwnContainer } from '#operator/runtime/own-container.ts'
 
 export interface Fleet {
   readonly report: TrustReport | undefined
@@ -59,11 +59,8 @@ interface Evidence {
 
 const componentOf = (pod: Pod): string => pod.metadata.labels?.[LABELS.component] ?? ''
 /** A tag may name different images on different nodes, so the ID comes first. A pod has one once it has started. */
-function listImages(pod: Pod): string[] {
-  const own = findOwnContainer(pod)
-  const id = pod.status?.containerStatuses?.find(({ name }) => name === own?.name)?.imageID
-  return [id, own?.image].flatMap((image) => (image === '' ? [] : (image ?? [])))
-}
+const listImages = (pod: Pod): string[] =>
+  [findImageId(pod), findOwnContainer(pod)?.image].flatMap((image) => image ?? [])
 const listIds = (name: KeyName, pem = ''): string[] =>
   tryCall(() => KEY_KINDS[name].parseBundle(pem).map(({ id }) => id)) ?? []
 

@@ -92,12 +92,16 @@ function findOldPods(
   { pods, edgeControllers, edgeImage }: Observation,
   tiers: readonly TierNode[],
 ): ReadonlyMap<string, Pick<Participant, 'imageRelease'>> {
-  const images = new Map(pods.map(({ node, image }) => [node, image]))
-  const controllers = new Map(edgeControllers.map(({ name, image }) => [name, image]))
+  // A pod that has not started yet will state its release to the hub, before it learns of its edge controller.
+  const started = new Map(pods.filter(({ phase }) => phase !== 'Pending').map((each) => [each.node, each]))
+  const controllers = new Map(edgeControllers.map((each) => [each.name, each]))
   const found = new Map<string, { imageRelease: string }>()
   for (const { pod, nodes } of tiers)
     for (const node of nodes) {
-      const imageRelease = findOldRelease(images.get(node), [edgeImage, controllers.get(pod)])
+      const imageRelease = findOldRelease(started.get(node) ?? {}, [
+        { image: edgeImage },
+        controllers.get(pod),
+      ])
       if (imageRelease !== undefined) found.set(node, { imageRelease })
     }
   return found

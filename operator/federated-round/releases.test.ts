@@ -40,16 +40,26 @@ it.each([
   expect(checkConsent(aCampaign(), aNode('a', { site }))?.reason).toBe(reason)
 })
 
+const [OLD, PREVIOUS, CURRENT] = ['a', 'b', 'c'].map((digit) => `edge@sha256:${digit.repeat(64)}`)
+const latest = (imageId: string | undefined) => ({ image: 'edge:latest', imageId })
+
 it.each([
-  { pod: 'edge:0.5.0', controller: 'edge:0.6.0', release: '0.5.0' },
-  { pod: 'edge:0.6.0', controller: 'edge@sha256:old', release: undefined },
-  { pod: 'edge@sha256:older', controller: 'edge@sha256:old', release: '' },
-  { pod: 'edge@sha256:old', controller: 'edge@sha256:old', release: undefined },
-  { pod: 'edge@sha256:new', controller: 'edge@sha256:old', release: undefined },
+  { pod: { image: 'edge:0.5.0' }, controller: { image: 'edge:0.6.0' }, release: '0.5.0' },
+  { pod: { image: 'edge:0.6.0' }, controller: { image: PREVIOUS }, release: undefined },
+  { pod: { image: OLD }, controller: { image: PREVIOUS }, release: '' },
+  { pod: { image: PREVIOUS }, controller: { image: PREVIOUS }, release: undefined },
+  { pod: { image: CURRENT }, controller: { image: PREVIOUS }, release: undefined },
+  { pod: latest(OLD), controller: latest(PREVIOUS), release: '' },
+  { pod: latest(PREVIOUS), controller: latest(PREVIOUS), release: undefined },
+  {
+    pod: { ...latest(undefined), phase: 'Pending' as const },
+    controller: latest(PREVIOUS),
+    release: undefined,
+  },
 ])('plans the release $release for the pod $pod behind the controller $controller', (row) => {
-  const controller = anEdgeController('a', { image: row.controller })
-  const pods = ['a', 'direct'].map((node) => aPod(node, { image: row.pod }))
-  const observed = anObservation({ pods, edgeControllers: [controller], edgeImage: 'edge@sha256:new' })
+  const controller = anEdgeController('a', row.controller)
+  const pods = ['a', 'direct'].map((node) => aPod(node, row.pod))
+  const observed = anObservation({ pods, edgeControllers: [controller], edgeImage: CURRENT })
   const tiers = [TierNode.create({ pod: controller.name, nodes: ['a'] })]
   const { participants } = buildCampaignPlan(observed, { round: undefined, nodes: ['a', 'direct'], tiers })
   expect(participants.map(({ imageRelease }) => imageRelease)).toEqual([row.release, undefined])

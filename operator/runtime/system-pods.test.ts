@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { findOldAgents, indexAgentPods, trimSystemPod, diagnoseHub } from './system-pods.ts'
+import { affectsModels, findOldAgents, indexAgentPods, trimSystemPod, diagnoseHub } from './system-pods.ts'
 import { Cache } from '../kube/cache.ts'
 import type { Node, Pod } from '../kube/resources.ts'
 import type { KubeObject } from '../kube/types.ts'
@@ -15,7 +15,9 @@ function createCache<T extends KubeObject>(
   return cache
 }
 
-const CURRENT = 'edge@sha256:new'
+const CURRENT = `edge@sha256:${'c'.repeat(64)}`
+const PREVIOUS = `edge@sha256:${'b'.repeat(64)}`
+const OLD = `edge@sha256:${'a'.repeat(64)}`
 const trim = (pod: Pod): Pod | undefined => trimSystemPod(pod, CURRENT)
 
 const aPod = (component: string, node: string, waiting?: string, image = CURRENT): Pod => ({
@@ -87,14 +89,53 @@ it.each([
   { agent: 'edge:0.5.0', fetcher: 'edge:0.6.0', release: '0.5.0', cached: 1 },
   { agent: 'edge:0.5.0', fetcher: 'edge:0.5.0', release: '0.5.0', cached: 2 },
   { agent: 'edge:0.6.0', fetcher: CURRENT, release: undefined, cached: 0 },
-  { agent: 'edge@sha256:old', fetcher: CURRENT, release: '', cached: 1 },
-  { agent: 'edge@sha256:old', fetcher: 'edge@sha256:old', release: undefined, cached: 2 },
-  { agent: CURRENT, fetcher: 'edge@sha256:old', release: undefined, cached: 1 },
+  { agent: OLD, fetcher: CURRENT, release: '', cached: 1 },
+  { agent: OLD, fetcher: OLD, release: undefined, cached: 2 },
+  { agent: CURRENT, fetcher: OLD, release: undefined, cached: 1 },
 ])('finds the old release $release for the agent $agent beside $fetcher', (row) => {
   const pods = [aPod('agent', 'a', undefined, row.agent), aPod('agent-fetcher', 'a', undefined, row.fetcher)]
   const cache = createCache(pods, trim)
   expect([findOldAgents(cache, CURRENT).get('a'), cache.size]).toEqual([row.release, row.cached])
   expect(Object.values(indexAgentPods(cache))).toEqual([new Map(), new Map(), new Map()])
+})
+
+/** A pod with the tag `latest`, behind an injected proxy. */
+function aLatestPod(component: string, imageID: string, waiting?: string): Pod {
+  const { spec, status, ...pod } = aPod(component, 'a', waiting)
+  const own = { name: component, image: 'edge:latest', env: [{ name: 'TRIBUTARY_NODE', value: 'a' }] }
+  const statuses = [
+    { name: 'proxy', imageID: CURRENT },
+    { ...status?.containerStatuses?.[0], name: component, imageID },
+  ]
+  return {
+    ...pod,
+    spec: { ...spec, containers: [{ name: 'proxy', image: 'proxy' }, own] },
+    status: { ...status, containerStatuses: statuses },
+  }
+}
+
+const trimLatest = (pod: Pod): Pod | undefined => trimSystemPod(pod, 'edge:latest')
+
+it.each([
+  { agent: OLD, fetcher: PREVIOUS, release: '' },
+  { agent: OLD, fetcher: CURRENT, release: '' },
+  { agent: PREVIOUS, fetcher: PREVIOUS, release: undefined },
+  { agent: '', fetcher: '', release: '' },
+])('finds the old release $release if `latest` names $agent and $fetcher', (row) => {
+  const pods = [aLatestPod('agent', row.agent), aLatestPod('agent-fetcher', row.fetcher)]
+  const cache = createCache(pods, trimLatest)
+  expect(findOldAgents(cache, 'edge:latest').get('a')).toBe(row.release)
+  expect(JSON.stringify(cache.list())).not.toMatch(/proxy|TRIBUTARY/)
+})
+
+it.each([
+  { name: 'starts', before: aLatestPod('agent', ''), now: aLatestPod('agent', OLD), wakes: true },
+  { name: 'fails', before: aLatestPod('agent', OLD), now: aLatestPod('agent', OLD, 'Error'), wakes: true },
+  { name: 'recovers', before: aLatestPod('agent', OLD, 'Error'), now: aLatestPod('agent', OLD), wakes: true },
+  { name: 'stays healthy', before: aLatestPod('agent', OLD), now: aLatestPod('agent', OLD), wakes: false },
+])('a cached agent pod that $name wakes the models: $wakes', ({ before, now, wakes }) => {
+  const [previous = before, object = now] = [before, now].map(trimLatest)
+  expect(affectsModels({ type: 'modified', key: 'agent-a', object, previous })).toBe(wakes)
 })
 
 it('finds an old agent that is terminating, because its node may still reach the hub', () => {

@@ -1,6 +1,6 @@
 // Tracks Tributary's own pods in order to explain failures: the hub's pod, and agent pods that are unhealthy or old.
 import { LABELS, SURGE_LABEL } from '#crds/common/names.ts'
-import type { ReadonlyCache } from '../kube/cache.ts'
+import type { Change, ReadonlyCache } from '../kube/cache.ts'
 import type { Node, Pod } from '../kube/resources.ts'
 import { findOldRelease } from './image-release.ts'
 import type { PodView } from './types.ts'
@@ -26,7 +26,28 @@ export function trimSystemPod(pod: Pod, edgeImage: string): Pod | undefined {
   if (isHub(pod)) return trimPod(pod)
   if (!isServing(pod) && !isFetching(pod)) return undefined
   const view = toPodView(pod)
-  return isUnhealthy(view) || findOldRelease(view.image, [edgeImage]) !== undefined ? trimPod(pod) : undefined
+  if (isUnhealthy(view)) return trimPod(pod)
+  return findOldRelease(view, [{ image: edgeImage }]) === undefined ? undefined : keepImage(pod, view)
+}
+
+/** With a custom tag, every agent pod of the fleet is cached, so it has to be small. */
+function keepImage({ apiVersion, kind, metadata }: Pod, { node, image, imageId }: PodView): Pod {
+  const { name, namespace, uid, resourceVersion, labels = {} } = metadata
+  const component = labels[LABELS.component] ?? ''
+  return {
+    apiVersion,
+    kind,
+    metadata: { name, namespace, uid, resourceVersion, labels: { [LABELS.component]: component } },
+    spec: { nodeName: node, containers: [{ name: component, image: image ?? '' }] },
+    status: { containerStatuses: [{ name: component, imageID: imageId }] },
+  }
+}
+
+/** Whether a change of a cached pod matters to the models: it became unhealthy, it recovered, or it runs another image. */
+export function affectsModels(change: Change<Pod>): boolean {
+  if (change.type !== 'modified') return true
+  const [now, before] = [toPodView(change.object), toPodView(change.previous)]
+  return isUnhealthy(now) !== isUnhealthy(before) || now.imageId !== before.imageId
 }
 
 /** Unhealthy agent pods by node: model servers, and the fetchers that download their models. */
@@ -56,12 +77,12 @@ export function findOldAgents(pods: ReadonlyCache<Pod>, edgeImage: string): Read
     pods
       .list(isFetching)
       .map(toPodView)
-      .map(({ node, image }) => [node, image]),
+      .map((pod) => [pod.node, pod]),
   )
   const found = new Map<string, string>()
-  for (const { node, image } of pods.list(isServing).map(toPodView)) {
-    const release = findOldRelease(image, [edgeImage, fetchers.get(node)])
-    if (release !== undefined) found.set(node, release)
+  for (const agent of pods.list(isServing).map(toPodView)) {
+    const release = findOldRelease(agent, [{ image: edgeImage }, fetchers.get(agent.node)])
+    if (release !== undefined) found.set(agent.node, release)
   }
   return found
 }

@@ -77,6 +77,8 @@ export interface PodView {
   reason: string
   message: string
   image?: string | undefined
+  /** The image that the node has resolved. A pod has it once its container has started. */
+  imageId?: string | undefined
   /** Training pods only: the most recent start time of a running container, by the node's clock. */
   startedAt?: number | undefined
   /** Training pods only: how a container failed before its last restart. */

@@ -10,7 +10,7 @@ import {
 import { withFiles } from '#crds/device-profile/readings.ts'
 import { EXIT_REPLACE_POD } from '#federation/wire/protocol.ts'
 import { isConditionTrue } from './conditions.ts'
-import { findOwnContainer } from './own-container.ts'
+import { findImageId, findOwnContainer } from './own-container.ts'
 import { actualConfigKey, pickProfileFields } from '../federated-round/training-pod/profile-config.ts'
 import { isTrainer, STARTING, toTrainerView } from '../federated-round/training-pod/trainer-state.ts'
 import { equalValues } from '../kube/compare.ts'
@@ -167,6 +167,7 @@ export const toPodView = memoize((pod: Pod): PodView => {
     reason: problem?.reason ?? pod.status?.reason ?? '',
     message: problem?.message ?? pod.status?.message ?? '',
     image: findOwnContainer(pod)?.image,
+    imageId: findImageId(pod),
     settingsHash: pod.metadata.labels?.[LABELS.settingsHash],
   }
 })

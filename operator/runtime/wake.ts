@@ -23,6 +23,7 @@ import {
   sites,
 } from './custom-resources.ts'
 import { matchesSelector } from './selector.ts'
+import { affectsModels } from './system-pods.ts'
 import { hasEnded } from './views.ts'
 import { wakeOnGuarantees } from './wake-guarantees.ts'
 import { listProfileNames } from '#crds/federated-round/spec-access.ts'
@@ -88,9 +89,9 @@ export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
     caches.nodes.subscribe((change) => {
       wakeOnNode(caches, queues, change)
     }),
-    caches.ownPods.subscribe(({ type }) => {
-      // An agent pod became unhealthy or recovered. Many often change at once, so batch the reconciles.
-      if (type === 'modified') return
+    caches.ownPods.subscribe((change) => {
+      if (!affectsModels(change)) return
+      // Many agent pods often change at once, so batch the reconciles.
       for (const { metadata } of caches.models.values())
         queues.models.addAfter(toKey(metadata), BATCH_DELAY_MS)
     }),
