@@ -138,6 +138,17 @@ it.each([
   expect(affectsModels({ type: 'modified', key: 'agent-a', object, previous })).toBe(wakes)
 })
 
+it('lets no fetcher that is being replaced vouch for its agent', () => {
+  const fetcher = aLatestPod('agent-fetcher', OLD)
+  const replaced = {
+    ...fetcher,
+    metadata: { ...fetcher.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' },
+  }
+  const cache = createCache([aLatestPod('agent', OLD), replaced], trimLatest)
+  expect(findOldAgents(cache, 'edge:latest').get('a')).toBe('')
+  expect(affectsModels({ type: 'modified', key: 'a', object: replaced, previous: fetcher })).toBe(true)
+})
+
 it('finds an old agent that is terminating, because its node may still reach the hub', () => {
   const pod = aPod('agent', 'a', 'Error', 'edge:0.5.0')
   const cache = createCache(

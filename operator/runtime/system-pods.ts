@@ -32,22 +32,27 @@ export function trimSystemPod(pod: Pod, edgeImage: string): Pod | undefined {
 
 /** With a custom tag, every agent pod of the fleet is cached, so it has to be small. */
 function keepImage({ apiVersion, kind, metadata }: Pod, { node, image, imageId }: PodView): Pod {
-  const { name, namespace, uid, resourceVersion, labels = {} } = metadata
-  const component = labels[LABELS.component] ?? ''
+  const { name, namespace, uid, resourceVersion, deletionTimestamp } = metadata
+  const component = metadata.labels?.[LABELS.component] ?? ''
+  const labels = { [LABELS.component]: component }
   return {
     apiVersion,
     kind,
-    metadata: { name, namespace, uid, resourceVersion, labels: { [LABELS.component]: component } },
+    metadata: { name, namespace, uid, resourceVersion, deletionTimestamp, labels },
     spec: { nodeName: node, containers: [{ name: component, image: image ?? '' }] },
     status: { containerStatuses: [{ name: component, imageID: imageId }] },
   }
 }
 
-/** Whether a change of a cached pod matters to the models: it became unhealthy, it recovered, or it runs another image. */
+/** Whether a change of a cached pod matters to the models: its health or image has changed, or it is being deleted. */
 export function affectsModels(change: Change<Pod>): boolean {
   if (change.type !== 'modified') return true
   const [now, before] = [toPodView(change.object), toPodView(change.previous)]
-  return isUnhealthy(now) !== isUnhealthy(before) || now.imageId !== before.imageId
+  return (
+    isUnhealthy(now) !== isUnhealthy(before) ||
+    now.imageId !== before.imageId ||
+    now.deleting !== before.deleting
+  )
 }
 
 /** Unhealthy agent pods by node: model servers, and the fetchers that download their models. */
@@ -73,10 +78,12 @@ export function indexAgentPods(pods: ReadonlyCache<Pod>): AgentPods {
 
 /** By node, the release of each agent that may be too old, whatever the fetcher beside it reports. */
 export function findOldAgents(pods: ReadonlyCache<Pod>, edgeImage: string): ReadonlyMap<string, string> {
+  // A fetcher that is being replaced vouches for nobody, because its successor may report before the next plan arrives.
   const fetchers = new Map(
     pods
       .list(isFetching)
       .map(toPodView)
+      .filter(({ deleting }) => !deleting)
       .map((pod) => [pod.node, pod]),
   )
   const found = new Map<string, string>()

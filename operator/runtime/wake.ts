@@ -91,9 +91,9 @@ export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
     }),
     caches.ownPods.subscribe((change) => {
       if (!affectsModels(change)) return
-      // Many agent pods often change at once, so batch the reconciles.
-      for (const { metadata } of caches.models.values())
-        queues.models.addAfter(toKey(metadata), BATCH_DELAY_MS)
+      // Many agent pods often change at once, so batch the reconciles. A plan should arrive before a pod's successor does.
+      const delayMs = change.object.metadata.deletionTimestamp ? POD_BATCH_DELAY_MS : BATCH_DELAY_MS
+      for (const { metadata } of caches.models.values()) queues.models.addAfter(toKey(metadata), delayMs)
     }),
     caches.daemonSets.subscribe(({ object }) => {
       const { namespace, ownerReferences = [] } = object.metadata
