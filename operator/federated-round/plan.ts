@@ -92,13 +92,14 @@ function findOldPods(
   { pods, edgeControllers, edgeImage }: Observation,
   tiers: readonly TierNode[],
 ): ReadonlyMap<string, Pick<Participant, 'imageRelease'>> {
-  // A pod that has not started yet will state its release to the hub, before it learns of its edge controller.
-  const started = new Map(pods.filter(({ phase }) => phase !== 'Pending').map((each) => [each.node, each]))
+  // A pod's image has no ID before its container starts. Such a pod must not fail before it can state its release.
+  const started = pods.filter(({ phase, imageId }) => phase !== 'Pending' || imageId !== undefined)
+  const images = new Map(started.map((each) => [each.node, each]))
   const controllers = new Map(edgeControllers.map((each) => [each.name, each]))
   const found = new Map<string, { imageRelease: string }>()
   for (const { pod, nodes } of tiers)
     for (const node of nodes) {
-      const imageRelease = findOldRelease(started.get(node) ?? {}, [
+      const imageRelease = findOldRelease(images.get(node) ?? {}, [
         { image: edgeImage },
         controllers.get(pod),
       ])

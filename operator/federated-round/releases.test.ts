@@ -50,6 +50,7 @@ it.each([
   { pod: { image: PREVIOUS }, controller: { image: PREVIOUS }, release: undefined },
   { pod: { image: CURRENT }, controller: { image: PREVIOUS }, release: undefined },
   { pod: latest(OLD), controller: latest(PREVIOUS), release: '' },
+  { pod: { ...latest(OLD), phase: 'Pending' as const }, controller: latest(PREVIOUS), release: '' },
   { pod: latest(PREVIOUS), controller: latest(PREVIOUS), release: undefined },
   {
     pod: { ...latest(undefined), phase: 'Pending' as const },
