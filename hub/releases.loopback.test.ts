@@ -96,6 +96,16 @@ describe('a campaign', () => {
       await expect.poll(listTooOld).toEqual(row.failed)
     },
   )
+
+  it('names the edge controller in the remedy for a pod whose image has no known release', async () => {
+    const participants = campaignPlan().participants.map((each) => ({ ...each, imageRelease: '' }))
+    await scenario.applyCampaign({ participants, tiers: [tierNode('east', ['a', 'b'])] })
+    const controller = new TestEdgeController(scenario, 'east', { softwareVersion: OLDEST })
+    await controller.waitFor(() => true)
+    await expect
+      .poll(async () => (await scenario.campaign()).participants[0]?.failureMessage)
+      .toMatch(/may be too old.*delete the edge controller's pod/)
+  })
 })
 
 describe('an agent', () => {
