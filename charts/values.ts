@@ -125,7 +125,7 @@ const Agent = z
       .enum(['RollingUpdate', 'OnDelete'])
       .default('RollingUpdate')
       .describe(
-        'Update strategy of the agents. RollingUpdate: automatically, node by node. OnDelete: when you delete a pod; `helm upgrade --wait` then does not wait for agents.',
+        'Update strategy of the agents. RollingUpdate: automatically, node by node. OnDelete: when you delete a pod.',
       ),
     maxUnavailable: z
       .union([z.int().min(1), z.string().regex(/^[1-9][0-9]*%$/)])

@@ -255,7 +255,7 @@ agent:
   # Host directory of the model store. Created if missing; kept on uninstall.
   storePath: /var/lib/tributary
   # Update strategy of the agents. RollingUpdate: automatically, node by node. OnDelete: when you delete a
-  # pod; `helm upgrade --wait` then does not wait for agents.
+  # pod.
   updateStrategy: RollingUpdate
   # Maximum unavailable agents during a RollingUpdate, including unreachable nodes.
   maxUnavailable: 50%
