@@ -208,7 +208,7 @@ const AGENT: Texts = {
   Held: 'pi-2 is held at its version',
   HubDataLost: 'pi-2: hub data lost',
   AgentUpdateBlocked: 'pi-2: agent update blocked',
-  ReleaseTooOld: 'the agent on pi-2 is too old',
+  ReleaseTooOld: 'the agent or fetcher on pi-2 needs an upgrade',
   DownloadFailed: 'pi-2: download failed',
   KeysChanged: 'pi-2: keys changed',
   ManifestUntrusted: 'pi-2: manifest untrusted',

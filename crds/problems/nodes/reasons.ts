@@ -2,7 +2,14 @@
 import { DESCRIBE_CAMPAIGN, DESCRIBE_SITE } from '../commands.ts'
 import { OBSERVED, type ObservedRow } from './observed.ts'
 import { OF_AGENTS, OF_PARTICIPANTS } from './reported.ts'
-import { DELETE_POD, DESCRIBE_POD, type NodeAdvice, POD_LOG, type Trait } from './row.ts'
+import {
+  DELETE_CAMPAIGN_PODS,
+  DELETE_POD,
+  DESCRIBE_POD,
+  type NodeAdvice,
+  POD_LOG,
+  type Trait,
+} from './row.ts'
 import type { Advice } from '../advice.ts'
 
 function listObserved(role: 'participant' | 'agent'): Record<string, NodeAdvice> {
@@ -24,7 +31,7 @@ export function listNodeReasons(trait: Trait): string[] {
 
 /** A campaign's pods are deleted when it ends, except those that a container trainer's message points to. */
 export function withoutPod(advice: NodeAdvice): NodeAdvice {
-  if (![DESCRIBE_POD, POD_LOG, DELETE_POD].includes(advice.command ?? '')) return advice
+  if (![DESCRIBE_POD, POD_LOG, DELETE_POD, DELETE_CAMPAIGN_PODS].includes(advice.command ?? '')) return advice
   return { ...advice, next: advice.nextWithoutPod ?? advice.next, command: DESCRIBE_CAMPAIGN }
 }
 

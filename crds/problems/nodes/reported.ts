@@ -3,6 +3,7 @@ import { info, warning } from '../advice.ts'
 import { DESCRIBE_CAMPAIGN, DESCRIBE_NODE, HUB_LOG, PREFLIGHT, VERSIONS, DESCRIBE_SITE } from '../commands.ts'
 import {
   AGENT_LOG,
+  DELETE_CAMPAIGN_PODS,
   DELETE_POD,
   DESCRIBE_AGENT,
   DESCRIBE_POD,
@@ -86,8 +87,8 @@ export const OF_PARTICIPANTS: Readonly<Record<string, NodeAdvice>> = {
     brief: '{node} depends on a release that is too old',
     ...needsPod(
       'The training pod, its edge controller or the site is too old for this campaign, so the node gets no work.',
-      "Delete the old program's pod; status.tiers names those of the controllers. If the reason stays, remove or update the tag in the chart's image.edgeAgent.",
-      DELETE_POD,
+      "Delete the campaign's pods, so that they are created again. If the reason stays, remove or update the tag in the chart's image.edgeAgent, and check that the node has the new image.",
+      DELETE_CAMPAIGN_PODS,
     ),
   },
   ProtectionNotSupported: {
@@ -244,9 +245,9 @@ export const OF_AGENTS: Readonly<Record<string, NodeAdvice>> = {
     AGENT_LOG,
   ),
   ReleaseTooOld: {
-    brief: 'the agent on {node} is too old',
+    brief: 'the agent or fetcher on {node} needs an upgrade',
     ...warning(
-      'The agent or its fetcher runs a release that is too old for this model. It keeps serving, but gets no new version.',
+      "The agent or its fetcher is too old for this model, or the agent's release is unknown. It keeps serving, but gets no new version.",
       "With agent.updateStrategy OnDelete, delete the node's agent and fetcher pods. Otherwise remove or update the tag in the chart's image.edgeAgent, and check that the node has the new image.",
       DESCRIBE_AGENT,
     ),

@@ -25,6 +25,9 @@ const POD = `-n {namespace} -l tributary.dev/federated-round={uid},app.kubernete
 export const DESCRIBE_POD = `kubectl describe $(kubectl get pods ${POD} -o name) -n {namespace}`
 export const POD_LOG = `kubectl logs -n {namespace} $(kubectl get pods ${POD} -o name) --all-containers --tail=50`
 export const DELETE_POD = `kubectl delete pods ${POD}`
+/** Includes the edge controllers. */
+export const DELETE_CAMPAIGN_PODS =
+  'kubectl delete pods -n {namespace} -l tributary.dev/federated-round={uid}'
 /** The newest, because a node has two while one replaces the other. */
 const systemPod = (component: string): string =>
   `$(kubectl get pods -n {system} -l app.kubernetes.io/component=${component} ${ON_NODE} --sort-by=.metadata.creationTimestamp -o name | tail -n 1)`
