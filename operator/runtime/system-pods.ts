@@ -47,7 +47,8 @@ function keepImage({ apiVersion, kind, metadata }: Pod, { node, image, imageId }
 /** Whether a change of a cached pod matters to the models: its health or image has changed, or it is being deleted. */
 export function affectsModels(change: Change<Pod>): boolean {
   if (change.type !== 'modified') return true
-  const [now, before] = [toPodView(change.object), toPodView(change.previous)]
+  const now = toPodView(change.object)
+  const before = toPodView(change.previous)
   return (
     isUnhealthy(now) !== isUnhealthy(before) ||
     now.imageId !== before.imageId ||
