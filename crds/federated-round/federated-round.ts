@@ -1,11 +1,12 @@
 // FederatedRound: a campaign that trains or evaluates an EdgeModel, or summarizes data.
 import * as z from 'zod'
 import { Aggregation, aggregationRules } from './aggregation.ts'
+import { Completion, completionRules } from './completion.ts'
 import { Hierarchy, hierarchyRules } from './hierarchy.ts'
 import { LateUpdates, lateUpdatesRules } from './late-updates.ts'
 import { ObjectName, ResourceRequirements, Toleration } from '../common/kubernetes.ts'
 import { Participants, participantsRules } from './participants.ts'
-import { Personalization } from './personalization.ts'
+import { Personalization, personalizationRules } from './personalization.ts'
 import { Privacy } from './privacy.ts'
 import { privacyRules } from './privacy-rules.ts'
 import { rule, seconds, validations } from '../common/rules.ts'
@@ -23,41 +24,6 @@ const ModelRef = z
   .describe(
     'The EdgeModel to train or evaluate, in the same namespace. Required unless task.type is Statistics. Immutable.',
   )
-
-/** The hub needs up to 28 s to notice a link that was cut without a TCP reset. It cannot honor a shorter timeout. */
-const MIN_OFFLINE_SECONDS = 30
-
-const Completion = z
-  .object({
-    minUpdates: z
-      .int()
-      .min(1)
-      .max(10000)
-      .default(1)
-      .describe(
-        'The quorum: the number of accepted updates that a round needs by its deadline. A round starts only if at least this many nodes are eligible.',
-      ),
-    deadlineSeconds: seconds(1, 604800)
-      .default(600)
-      .describe(
-        'Seconds after which a round closes with the updates received so far. Each attempt at the round gets this time anew.',
-      ),
-    offlineSeconds: seconds(MIN_OFFLINE_SECONDS, 604800)
-      .optional()
-      .describe(
-        "A round that has its quorum stops waiting for a node that has been silent for this many seconds. If that node's update still arrives, lateUpdates decides whether it counts. An edit of this field also applies to the open round. If unset, the round waits until its deadline, so that nodes can train offline.",
-      ),
-    maxAttempts: z
-      .int()
-      .min(1)
-      .max(100)
-      .default(3)
-      .describe(
-        'Number of attempts that a round gets to reach its quorum. After that, the campaign fails with QuorumNotReached. Accepted updates carry over to the next attempt. If the last attempt has ended but late updates then fill the quorum, the round gets one extra attempt to merge them.',
-      ),
-  })
-  .prefault({})
-  .describe('When a round is complete.')
 
 const PodTemplate = z
   .object({
@@ -94,21 +60,6 @@ const podLimit = "string(self.template.resources.limits['memory'])"
 const limitsGiven =
   "has(self.training) && has(self.training.memoryLimit) && has(self.template.resources.limits) && 'memory' in self.template.resources.limits && " +
   `isQuantity(${trainingLimit}) && isQuantity(${podLimit})`
-
-const servesGlobal =
-  "!has(self.personalization) || !has(self.personalization.serve) || self.personalization.serve != 'Personalized'"
-const personalizationRules = [
-  rule(
-    `${servesGlobal} || self.publish != 'Never'`,
-    'personalization.serve Personalized needs a published version: remove it, or change publish',
-    { fieldPath: '.publish', value: 'self.publish' },
-  ),
-  rule(
-    `${servesGlobal} || self.personalization.type != 'Ditto' || !has(self.training) || !has(self.training.adapters)`,
-    'Ditto models with adapters cannot be served, because the published file has the global adapters merged in: use LocalParameters or remove training.adapters',
-    { fieldPath: '.personalization.serve' },
-  ),
-]
 
 export const FederatedRoundSpec = z
   .object({
@@ -166,11 +117,7 @@ export const FederatedRoundSpec = z
   })
   .meta(
     validations(
-      rule(
-        '!has(self.participants.perRound) || self.participants.perRound >= self.completion.minUpdates',
-        'participants.perRound must be at least completion.minUpdates, or no round can reach its quorum',
-        { fieldPath: '.participants.perRound' },
-      ),
+      ...completionRules,
       rule(
         `!(${limitsGiven}) || quantity(${podLimit}).compareTo(quantity(${trainingLimit}).add(quantity('${PROCESS_MEMORY}'))) >= 0`,
         `template.resources.limits.memory must be at least training.memoryLimit plus ${PROCESS_MEMORY} for the process; samples need extra memory`,

@@ -2,7 +2,7 @@
 import * as z from 'zod'
 import { PERSONALIZATIONS } from '#training/configuration.ts'
 import { describeTypes, memberRules, memberSchemas, typeEnum } from '../common/unions.ts'
-import { validations } from '../common/rules.ts'
+import { rule, type Rule, validations } from '../common/rules.ts'
 
 export const Personalization = z
   .object({
@@ -20,6 +20,21 @@ export const Personalization = z
   .describe(
     "Trains a personalized model on each node. The campaign's metrics then describe the personalized models, but the published version is the global model. Immutable.",
   )
+
+const servesGlobal =
+  "!has(self.personalization) || !has(self.personalization.serve) || self.personalization.serve != 'Personalized'"
+export const personalizationRules: Rule[] = [
+  rule(
+    `${servesGlobal} || self.publish != 'Never'`,
+    'personalization.serve Personalized needs a published version: remove it, or change publish',
+    { fieldPath: '.publish', value: 'self.publish' },
+  ),
+  rule(
+    `${servesGlobal} || self.personalization.type != 'Ditto' || !has(self.training) || !has(self.training.adapters)`,
+    'Ditto models with adapters cannot be served, because the published file has the global adapters merged in: use LocalParameters or remove training.adapters',
+    { fieldPath: '.personalization.serve' },
+  ),
+]
 
 export function servesPersonalized(spec: {
   personalization?: z.infer<typeof Personalization> | undefined

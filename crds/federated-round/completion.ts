@@ -1,0 +1,46 @@
+// spec.completion of a FederatedRound: when a round closes.
+import * as z from 'zod'
+import { rule, type Rule, seconds } from '../common/rules.ts'
+
+/** The hub needs up to 28 s to notice a link that was cut without a TCP reset. It cannot honor a shorter timeout. */
+const MIN_OFFLINE_SECONDS = 30
+
+export const Completion = z
+  .object({
+    minUpdates: z
+      .int()
+      .min(1)
+      .max(10000)
+      .default(1)
+      .describe(
+        'The quorum: the number of accepted updates that a round needs by its deadline. A round starts only if at least this many nodes are eligible.',
+      ),
+    deadlineSeconds: seconds(1, 604800)
+      .default(600)
+      .describe(
+        'Seconds after which a round closes with the updates received so far. Each attempt at the round gets this time anew.',
+      ),
+    offlineSeconds: seconds(MIN_OFFLINE_SECONDS, 604800)
+      .optional()
+      .describe(
+        "A round that has its quorum stops waiting for a node that has been silent for this many seconds. If that node's update still arrives, lateUpdates decides whether it counts. An edit of this field also applies to the open round. If unset, the round waits until its deadline, so that nodes can train offline.",
+      ),
+    maxAttempts: z
+      .int()
+      .min(1)
+      .max(100)
+      .default(3)
+      .describe(
+        'Number of attempts that a round gets to reach its quorum. After that, the campaign fails with QuorumNotReached. Accepted updates carry over to the next attempt. If the last attempt has ended but late updates then fill the quorum, the round gets one extra attempt to merge them.',
+      ),
+  })
+  .prefault({})
+  .describe('When a round is complete.')
+
+export const completionRules: Rule[] = [
+  rule(
+    '!has(self.participants.perRound) || self.participants.perRound >= self.completion.minUpdates',
+    'participants.perRound must be at least completion.minUpdates, or no round can reach its quorum',
+    { fieldPath: '.participants.perRound' },
+  ),
+]
