@@ -16,7 +16,6 @@ import { readPrograms } from '#local/folder/programs.ts'
 import { validateReferences } from '#local/folder/references.ts'
 import { listNamedSites } from '#local/folder/sites.ts'
 import { runsUserCode } from '#local/folder/trainers.ts'
-import type { DataOptions } from '#start-check/data.ts'
 import { blocksRun, type StartFinding, toAdvice, toBlocker } from '#start-check/finding.ts'
 import type { StartOptions } from '#start-check/start.ts'
 import { describeOutdatedSchema } from '../new/editor-schema.ts'
@@ -32,15 +31,16 @@ export interface FolderReport {
   readonly findings: readonly StartFinding[]
 }
 
+export interface CheckOptions extends Partial<Omit<StartOptions, 'now'>> {
+  /** Manifests to check instead of the folder's files. */
+  readonly manifests?: FolderManifests
+}
+
 /** The folder's manifests must be valid. Never throws, because findings must not change the exit status. */
 export async function checkFolder(
   path: string,
   now: number,
-  {
-    isQuick = false,
-    onJudged = () => undefined,
-    withoutData: known,
-  }: Partial<DataOptions & Pick<StartOptions, 'withoutData'>> = {},
+  { isQuick = false, onJudged = () => undefined, withoutData: known, manifests: given }: CheckOptions = {},
 ): Promise<FolderReport> {
   const findings: StartFinding[] = []
   const attempt = async <Result>(step: () => Promise<Result>): Promise<Result | undefined> =>
@@ -50,12 +50,13 @@ export async function checkFolder(
       findings.push(...found.map((finding) => toBlocker({ file: path, ...finding })))
       return undefined
     })
-  const { place, found, others, duplicates } = await readFolderManifests(path)
+  const manifests = given ?? (await readFolderManifests(path))
+  const { place, found, others, duplicates } = manifests
   const hasPrograms = ((await attempt(() => readPrograms(path))) ?? []).length > 0
   findings.push(...[...duplicates, ...validateReferences(path, found, hasPrograms)].map(toBlocker))
   for (const model of found.models) await attempt(() => readModelSources([model], others, [place, path]))
   const sites = await attempt(() => Promise.resolve().then(() => findRemoteSites(path, found)))
-  const reading = { serve: hasPrograms, virtual: sites }
+  const reading = { serve: hasPrograms, virtual: sites, manifests }
   const folder = findings.length > 0 ? undefined : await attempt(() => readCampaignFolder(path, reading))
   const withoutData = known ?? explainMissingData(sites, hasPrograms)
   const starting =

@@ -11,7 +11,7 @@ import type { PrivacyBudgetSpec } from '#crds/privacy-budget/privacy-budget.ts'
 import type { Fields } from '#crds/validation/schema.ts'
 import type { ConfigMap, Node } from '#operator/kube/resources.ts'
 import { toKey, type KubeObject } from '#operator/kube/types.ts'
-import { DATA_DIR, findManifests, readAndValidate } from './manifests.ts'
+import { DATA_DIR, findManifests, readAndValidate, type ValidatedFile } from './manifests.ts'
 import { buildFleet, findMissingEvaluators, type FolderFleet, setEvaluatorsApart } from './evaluators.ts'
 import { type Finding, formatFinding, formatKindAndName, locate } from './finding.ts'
 import { findModelFiles, type ModelFiles } from './model-files.ts'
@@ -53,14 +53,16 @@ export interface FolderOptions {
   readonly nodes?: readonly Node[]
   /** Accept a folder that only serves models and has no campaign. */
   readonly serve?: boolean | undefined
+  /** Manifests to use instead of the folder's files. */
+  readonly manifests?: FolderManifests
 }
 
 /** Throws InvalidFolderError or FileError. */
 export async function readCampaignFolder(
   folder: string,
-  { virtual, nodes: given = [], serve = false }: FolderOptions = {},
+  { virtual, nodes: given = [], serve = false, manifests }: FolderOptions = {},
 ): Promise<CampaignFolder> {
-  const { place, others, duplicates, found, warnings } = await readFolderManifests(folder)
+  const { place, others, duplicates, found, warnings } = manifests ?? (await readFolderManifests(folder))
   const errors = [...duplicates, ...validateReferences(folder, found, serve)]
   if (errors.length > 0) throw new InvalidFolderError(errors)
   const data = listDataDirs(folder)
@@ -112,7 +114,11 @@ export interface FolderManifests extends Pick<CampaignFolder, 'warnings'> {
 /** Validates each manifest, but not the references between them. Throws InvalidFolderError or FileError. */
 export async function readFolderManifests(folder: string): Promise<FolderManifests> {
   const { place, files } = await findManifests(folder)
-  const results = await Promise.all(files.map(readAndValidate))
+  return combineManifests(place, await Promise.all(files.map(readAndValidate)))
+}
+
+/** Throws InvalidFolderError if a file has an error. */
+export function combineManifests(place: string, results: readonly ValidatedFile[]): FolderManifests {
   const invalid = results.flatMap(({ errors }) => errors)
   if (invalid.length > 0) throw new InvalidFolderError(invalid)
   const valid = results.flatMap((file) => file.valid).map(withDefaultNamespace)

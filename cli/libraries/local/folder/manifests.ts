@@ -50,7 +50,10 @@ export async function findManifests(folder: string): Promise<{ place: string; fi
 
 /** Throws if the file cannot be read. */
 export async function readAndValidate(file: string): Promise<ValidatedFile> {
-  const bytes = await readBounded(file, MAX_MANIFEST_BYTES)
+  return validateFile(file, await readBounded(file, MAX_MANIFEST_BYTES))
+}
+
+export function validateFile(file: string, bytes: Uint8Array): ValidatedFile {
   let manifests: LocatedManifest[]
   try {
     manifests = readLocatedManifests(bytes)
