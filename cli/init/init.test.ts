@@ -1,5 +1,4 @@
 import {
-  existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -222,9 +221,10 @@ it('leaves nothing behind if a node cannot train, unless a draft is wanted', asy
   await expect(init(folder, { data, label: 'churned' })).rejects.toThrow(
     /tiny.*leaves none to train on.*add --draft/,
   )
-  expect(existsSync(join(dir, 'new'))).toBe(false)
+  expect(readdirSync(dir).sort()).toEqual(['north.csv', 'tiny.csv'])
   const lines = await init(folder, { data, label: 'churned', draft: true })
   expect(lines).toContainEqual(expect.stringMatching(/^warning: cannot train yet: .*tiny/))
+  expect(lines).toContainEqual(expect.stringContaining(`: ${join(folder, 'data/tiny/samples.csv')}: `))
   expect(readdirSync(folder)).toContain('manifests')
 })
 

@@ -1,17 +1,15 @@
 // `tributary init`: writes a campaign folder for the user's own data.
-import { existsSync, writeFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { sanitize } from '#insights/sanitize.ts'
 import { MANIFESTS_DIR } from '#local/folder/manifests.ts'
 import { formatCommand } from '#local/folder/trainers.ts'
-import { blocksRun, type StartFinding } from '#start-check/finding.ts'
-import type { Judgment } from '#start-check/judge-data.ts'
+import type { StartFinding } from '#start-check/finding.ts'
 import { MAX_MODEL_BYTES } from '#training/onnx/max-model-bytes.ts'
 import { readModel } from '#training/onnx/read.ts'
 import { isTflite } from '#training/tflite/file/model.ts'
 import { readBounded } from '#util/files/bounded.ts'
 import { formatClauses } from '#util/text/shorten.ts'
-import { checkFolder, type FolderReport } from '../check/folder.ts'
 import { SCHEMA_COMMENT, writeEditorSchema } from '../new/editor-schema.ts'
 import { requireRuntime } from '../platform.ts'
 import { formatRemarks, note, type Remark, warn } from './decisions.ts'
@@ -33,7 +31,8 @@ import { listSiteSteps, prepareSites } from './sites/prepare.ts'
 import { toName, withPath } from './sources.ts'
 import { summarize } from './summary.ts'
 import { prepareTables } from './tables/prepare.ts'
-import { checkEmpty, writeFolder } from './write-folder.ts'
+import { type Campaign, isError, tryProposal } from './try-proposal.ts'
+import { checkEmpty, type Entry, writeFolder } from './write-folder.ts'
 
 /** Only listening shows progress and needs the time. */
 const UNATTENDED: InitContext = { show: () => undefined, isTerminal: false, now: () => 0 }
@@ -66,31 +65,22 @@ export async function init(
     epsilon === undefined
       ? extend(proposal, (draft) => proposeTraining(draft, choice, isCertain))
       : withGuarantee(proposal, choice, epsilon)
-  const listFiles = (proposal: Proposal) => [
-    ...describeCampaign(name, proposal),
-    { path: MODEL_FILE, content: supplied ?? buildTableModel(toDraft(proposal), choice) },
-  ]
-  const { dataset, sensor, events } = toDraft(proposed)
-  const final = await writeFolder(
+  const describe = (proposal: Proposal): Campaign => ({
+    manifests: [...renderManifests(name, proposal)].map(([file, text]) => ({
+      path: join(MANIFESTS_DIR, file),
+      content: SCHEMA_COMMENT + text,
+    })),
+    model: supplied ?? buildTableModel(toDraft(proposal), choice),
+  })
+  const { proposal, findings } = await tryProposal(
     folder,
-    [...listFiles(complete(proposed, false)), ...prepared.entries],
-    async () => {
-      // Use the quick check for large tables and media files, because a full read takes much time and memory.
-      const isQuick = prepared.isPartial === true || dataset.labels !== undefined
-      const options = { isQuick, ...(sensor && { withoutData: 'nothing is collected yet' }) }
-      const first = await readAsNodes(folder, options)
-      const rows = recount(proposed.rows, first.samples)
-      const groups = proposed.groups && recount(proposed.groups, first.groups)
-      const isCertain = first.samples.size > 0 && !first.signs.some(({ doubtsCount }) => doubtsCount)
-      const matches = events && !sensor ? await listMatches(folder) : []
-      const proposal = extend(complete({ ...proposed, rows, groups }, isCertain), () => matches)
-      for (const { path, content } of listFiles(proposal)) writeFileSync(join(folder, path), content)
-      const { findings } = first.findings.some(isError) ? await readAsNodes(folder, options) : first
-      const judged = extend(proposal, (draft) => judge(findings, draft, flags))
-      writeEditorSchema(folder)
-      return judged
-    },
+    { ...prepared, proposal: proposed },
+    complete,
+    describe,
   )
+  const final = extend(proposal, (draft) => judge(findings, draft, flags))
+  const files = [...listFiles(name, describe(final)), ...prepared.entries]
+  await writeFolder(folder, files, () => writeEditorSchema(folder))
   const steps =
     prepared.listSteps?.(folder) ??
     (final.siteDataset === undefined ? listNextSteps(folder, name) : listSiteSteps(folder))
@@ -115,38 +105,11 @@ const prepareFiles: Prepare = async (...input) => {
   return (await prepareSites(...input)) ?? (await prepareMedia(...input)) ?? (await prepareTables(...input))
 }
 
-async function listMatches(folder: string): Promise<Remark[]> {
-  const { reportMatches } = await import('./events/report.ts')
-  // The check of the folder reports what is invalid.
-  return await reportMatches(folder).catch(() => [])
+function listFiles(name: string, { manifests, model }: Campaign): Entry[] {
+  const paths = manifests.map(({ path }) => path)
+  const kustomization = { path: 'kustomization.yaml', content: renderKustomization(name, paths) }
+  return [...manifests, kustomization, { path: MODEL_FILE, content: model }]
 }
-
-const recount = (estimated: Proposal['rows'], read: Proposal['rows']): Proposal['rows'] =>
-  new Map([...estimated].map(([node, count]) => [node, read.get(node) ?? count]))
-
-function describeCampaign(name: string, proposal: Proposal): { path: string; content: string }[] {
-  const manifests = [...renderManifests(name, proposal)].map(([file, text]) => ({
-    path: join(MANIFESTS_DIR, file),
-    content: SCHEMA_COMMENT + text,
-  }))
-  const content = renderKustomization(
-    name,
-    manifests.map(({ path }) => path),
-  )
-  return [...manifests, { path: 'kustomization.yaml', content }]
-}
-
-async function readAsNodes(
-  folder: string,
-  options: { readonly isQuick: boolean; readonly withoutData?: string },
-): Promise<Judgment & Pick<FolderReport, 'findings'>> {
-  let judgment: Judgment = { samples: new Map(), groups: new Map(), signs: [] }
-  // The time does not matter, because the manifests have no schedule.
-  const { findings } = await checkFolder(folder, 0, { ...options, onJudged: (found) => (judgment = found) })
-  return { ...judgment, findings }
-}
-
-const isError = (finding: StartFinding): boolean => blocksRun(finding) || finding.nodes !== undefined
 
 /** Unless it is a draft, throws if the campaign cannot start or a node cannot use its data. Returns the warnings. */
 function judge(findings: readonly StartFinding[], { decisions }: Proposal, { draft }: InitFlags): Remark[] {

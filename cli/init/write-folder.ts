@@ -30,7 +30,7 @@ export function checkEmpty(folder: string): void {
 export async function writeFolder<Result>(
   folder: string,
   entries: Iterable<Entry>,
-  verify: () => Promise<Result>,
+  verify: () => Result | Promise<Result>,
 ): Promise<Result> {
   checkEmpty(folder)
   const created: (string | undefined)[] = []

@@ -3,17 +3,17 @@ import type { LogMatches } from '#data-readers/read-delayed-labels.ts'
 import { readTable } from '#data-readers/read.ts'
 import { BEGINS_LATE } from '#data-readers/windows/delayed-labels.ts'
 import { resolveDatasetPath } from '#local/device-data.ts'
-import { readCampaignFolder } from '#local/folder/campaign-folder.ts'
+import { type FolderManifests, readCampaignFolder } from '#local/folder/campaign-folder.ts'
 import { getCandidates } from '#simulation/candidates.ts'
 import { toConfiguration } from '#simulation/fleet/tables.ts'
 import { formatCells } from '../columns/profile.ts'
 import { note, type Remark, warn } from '../decisions.ts'
 
-/** Reads the written folder as its nodes do. The check of the folder explains why a node cannot. */
-export async function reportMatches(path: string): Promise<Remark[]> {
+/** Reads the data in the folder `path` as its nodes do. The check of the folder explains why a node cannot. */
+export async function reportMatches(path: string, manifests: FolderManifests): Promise<Remark[]> {
   const all: LogMatches[] = []
   let failing = 0
-  const folder = await readCampaignFolder(path, {})
+  const folder = await readCampaignFolder(path, { manifests })
   for (const [node, { dataset }] of folder.rounds.flatMap((round) => [...getCandidates(folder, round)])) {
     const file = resolveDatasetPath(folder.data.get(node) ?? path, dataset)
     const options = {
