@@ -2,9 +2,10 @@
 // each directory only once, even if symlinks point to it.
 import type { Dirent } from 'node:fs'
 import { readdir, realpath, stat } from 'node:fs/promises'
-import { basename, join, matchesGlob, sep } from 'node:path'
+import { join, matchesGlob, sep } from 'node:path'
 
 import { isPartition } from './partitions.ts'
+import { rejectEnclosingTable, rejectTable } from './table-logs.ts'
 import { UnreadableError } from '../table/errors.ts'
 
 const MAX_FILES = 100_000
@@ -14,7 +15,6 @@ const GLOBSTAR = '**'
 /** Auxiliary files written by Hadoop, Spark, Databricks and fastparquet, and Excel's lock files. */
 const AUXILIARY =
   /^\.|^_(metadata|common_metadata|SUCCESS|(started|committed)_(vacuum)?\d+)$|\.crc$|^~\$.*\.xls[xm]$/
-const TABLE_LOGS = new Set(['_delta_log', '.hoodie'])
 
 export interface Match {
   /** Path segments below the base directory. */
@@ -38,7 +38,6 @@ export class DirectoryWalk {
   entries = 0
   unreadDirs = 0
   unreadPartitions = 0
-  hasTableLog = false
   readonly #root: string
   readonly #pattern: readonly string[]
   readonly #visited = new Set<string>()
@@ -52,7 +51,7 @@ export class DirectoryWalk {
 
   static async run(dir: string, pattern: readonly string[]): Promise<DirectoryWalk> {
     const walk = new DirectoryWalk(await realpath(dir), pattern)
-    walk.hasTableLog = basename(dir) === 'data' && (await isIcebergMetadata(join(dir, '../metadata')))
+    await rejectEnclosingTable(walk.#root)
     await walk.#visit({ parts: [], path: walk.#root, steps: walk.#expandGlobstar([0]) })
     for (const link of walk.#linked) await walk.#visit(link)
     return walk
@@ -79,6 +78,9 @@ export class DirectoryWalk {
     }
     const hasData = this.matches.slice(before).some(({ isEmpty }) => !isEmpty)
     for (const entry of subdirs) await this.#visitSubdirectory(dir, entry, hasData)
+    // A table of which the pattern matches no file does no harm.
+    if (this.matches.length > before)
+      await rejectTable(dir.path, (marker) => entries.some(({ name }) => name === marker))
   }
 
   #check({ path, parts }: Directory): void {
@@ -107,7 +109,6 @@ export class DirectoryWalk {
   async #visitSubdirectory(parent: Directory, entry: Dirent, hasData: boolean): Promise<void> {
     const { name } = entry
     const path = join(parent.path, name)
-    this.hasTableLog ||= TABLE_LOGS.has(name) || (name === 'metadata' && (await isIcebergMetadata(path)))
     const last = this.#pattern.length - 1
     const mayDescend = isPartition(name) && parent.steps.includes(last)
     const steps = [
@@ -167,9 +168,4 @@ function throwMissingFile(error: NodeJS.ErrnoException): never {
 async function isDirectory(path: string, entry: Dirent): Promise<boolean> {
   if (!entry.isSymbolicLink()) return entry.isDirectory()
   return (await stat(path).catch(() => undefined))?.isDirectory() === true
-}
-
-async function isIcebergMetadata(dir: string): Promise<boolean> {
-  const names = await readdir(dir).catch(() => [])
-  return names.some((name) => name.endsWith('.metadata.json'))
 }

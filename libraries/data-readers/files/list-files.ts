@@ -12,8 +12,6 @@ import { UnreadableError } from '../table/errors.ts'
 
 /** Created on first use, because that loads ICU's tables. */
 let collator: Intl.Collator | undefined
-const TABLE_NOTE =
-  'the directory is a Delta, Iceberg or Hudi table, whose log is not read: rows that were deleted or replaced are read too; export the table as plain Parquet files'
 
 export interface DataFile {
   readonly path: string
@@ -55,8 +53,7 @@ export async function listFiles(path: string, onlyFiles?: string): Promise<DataF
     else files.set(path, { path, title, name: parts.join('/'), values: parsePartitions(parts.slice(0, -1)) })
   }
   if (files.size === 0) throw new UnreadableError(describeNoFiles(walk))
-  const notes = [...(walk.hasTableLog ? [TABLE_NOTE] : []), ...describeUnread(walk.unreadPartitions)]
-  return { files: [...files.values()], skipped, notes }
+  return { files: [...files.values()], skipped, notes: describeUnread(walk.unreadPartitions) }
 }
 
 async function keepMatching(matches: readonly Match[], glob: string): Promise<Match[]> {

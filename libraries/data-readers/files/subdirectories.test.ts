@@ -101,14 +101,32 @@ describe('glob patterns', () => {
   })
 
   it.each([
-    { log: '_delta_log/0.json', pattern: '*.csv' },
-    { log: 'metadata/v1.metadata.json', pattern: '**/*.csv' },
-    { log: 'metadata/v1.metadata.json', pattern: 'data/*.csv' },
-  ])(
-    'adds a note when the directory contains a table log (pattern $pattern, log $log)',
-    async ({ log, pattern }) => {
-      await write({ [log]: '{}', [pattern === '*.csv' ? 'a=1/p.csv' : 'data/a=1/p.csv']: row(1) })
-      expect((await read(pattern)).notes).toEqual([expect.stringContaining('whose log is not read')])
+    ['a Delta', '_delta_log/0.json', 'p.csv', '*.csv'],
+    ['a Delta', '_delta_log/0.json', 'a=1/p.csv', 'a=1/*.csv'],
+    ['a Delta', '_delta_log/0.json', 'Xy/p.csv', 'Xy/*.csv'],
+    ['a Delta', 'sales/_delta_log/0.json', 'sales/a=1/p.csv', '**/*.csv'],
+    ['an Iceberg', 'metadata/v1.metadata.json', 'data/p.csv', '*.csv'],
+    ['an Iceberg', 'metadata/v1.gz.metadata.json', 'data/a=1/p.csv', 'data/*.csv'],
+    ['an Iceberg', 'metadata/00001-8a14161c-65ad.metadata.json.gz', 'data/0101/p.csv', 'data/0101/*.csv'],
+    ['a Hudi', '.hoodie/hoodie.properties', '2026/10/p.csv', '2026/10/*.csv'],
+    ['a Hudi', '.hoodie_partition_metadata', 'p.csv', '*.csv'],
+    ['a Hudi', '10/.hoodie_partition_metadata.parquet', '10/p.csv', '*/*.csv'],
+  ])('rejects %s table with %s, the file %s and the pattern %s', async (table, marker, file, pattern) => {
+    await write({ [marker]: '{}', [file]: row(1) })
+    await expect(read(pattern)).rejects.toThrow(new RegExp(`files of ${table} table .*; export`))
+  })
+
+  it('rejects a symlink to a directory inside a table', async () => {
+    await write({ 'table/_delta_log/0.json': '{}', 'table/a=1/p.csv': row(1) })
+    await symlink('table/a=1', join(folder, 'link'))
+    await expect(read('link/*.csv')).rejects.toThrow('a Delta table')
+  })
+
+  it.each(['table/_delta_log/0.json', 'metadata/p.csv.metadata.json', 'metadata'])(
+    'reads the files beside %s',
+    async (other) => {
+      await write({ [other]: '{}', 'p.csv': row(1) })
+      expect(await read('**/*.csv')).toMatchObject({ rows: 1 })
     },
   )
 
