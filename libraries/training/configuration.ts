@@ -184,12 +184,19 @@ export const Objective = z.discriminatedUnion('type', [
 ])
 export type Objective = z.infer<typeof Objective>
 
+/** The largest maximum turns clipping off, so that a user can decline a default and its cost. */
+const NO_CLIPPING = 1e9
+
 /** Applies to the gradient of the whole objective, including the strategy's term. */
 export const GradientClipping = z.strictObject({
   type: z
     .enum(['Norm', 'Value'])
     .describe('Norm: rescales all gradients by their global norm. Value: clamps each element.'),
-  maximum: z.number().gt(0).max(1e9).describe('Maximum norm, or maximum absolute value of an element.'),
+  maximum: z
+    .number()
+    .gt(0)
+    .max(NO_CLIPPING)
+    .describe('Maximum norm, or maximum absolute value of an element.'),
 })
 export type GradientClipping = z.infer<typeof GradientClipping>
 
@@ -293,6 +300,7 @@ export type TrainingConfigurationInput = z.input<typeof TrainingConfiguration>
 
 export function readConfiguration(value: unknown): TrainingConfiguration {
   const result = TrainingConfiguration.safeParse(value)
-  if (result.success) return result.data
-  throw new ModelError(`training configuration: ${z.prettifyError(result.error)}`)
+  if (!result.success) throw new ModelError(`training configuration: ${z.prettifyError(result.error)}`)
+  const { gradientClipping, ...unclipped } = result.data
+  return gradientClipping?.maximum === NO_CLIPPING ? unclipped : result.data
 }

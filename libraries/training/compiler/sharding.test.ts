@@ -44,6 +44,11 @@ const CASES: {
     want: 1,
   },
   {
+    name: 'several shards if the largest maximum turns clipping off',
+    more: { threads: 2, gradientClipping: { type: 'Norm', maximum: 1e9 } },
+    want: 2,
+  },
+  {
     name: 'one shard with differential privacy',
     more: { threads: 2, privacy: { clippingNorm: 1, noiseMultiplier: 1 } },
     want: 1,
