@@ -133,7 +133,7 @@ export class HubStages implements Stages {
           tensors: [...compiled.tensors],
           localRanges: [...(compiled.localRanges ?? [])],
           ...(compiled.model && { model: await blobs.put(compiled.model) }),
-          ...(survey && { survey, outliers: listSurveyOutliers(campaign, base.unlearnt, keepsScales) }),
+          ...(survey && { survey, outliers: listSurveyOutliers(campaign, base, keepsScales) }),
           ...limitWarnings(campaign, base, compiled),
           ...(compiled.podBytes !== undefined && { podBytes: Math.ceil(compiled.podBytes) }),
         }

@@ -15,8 +15,10 @@ import type { QuantizationPlan } from '#federation/wire/generated/tributary.ts'
 
 export interface BaseVersion extends BlobReference {
   readonly version: number
-  /** The EdgeModel's data description. Set only while the column scales still have to be computed by a survey. */
+  /** Equals `data`. Set only while the column scales still have to be computed by a survey. */
   readonly unlearnt?: string | undefined
+  /** The EdgeModel's data description. */
+  readonly data?: string | undefined
   /** The EdgeModel's settings. Set only if the version descends from a quantized source. */
   readonly quantization?: QuantizationPlan | undefined
 }

@@ -329,5 +329,12 @@ function toBaseVersion(
 ): BaseVersion {
   // Only a campaign on an imported file computes column scales, and it keeps those that the file already has.
   const unlearnt = campaign === '' ? getDataNeedingSurvey(plan.data) : undefined
-  return { version, digest, size, unlearnt, ...(quantization && { quantization: plan.quantization ?? {} }) }
+  return {
+    version,
+    digest,
+    size,
+    unlearnt,
+    data: plan.data,
+    ...(quantization && { quantization: plan.quantization ?? {} }),
+  }
 }

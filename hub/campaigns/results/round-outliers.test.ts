@@ -7,7 +7,7 @@ it('names each node once, for the column with a learned scale that it dominates 
   for (const [node, deviations] of Object.entries({ a: [1, 1, 1], b: [99, 40, 50] })) {
     const columns = deviations.map((deviation) => ({
       count: 10,
-      mean: 0,
+      mean: deviation,
       squares: 10 * deviation ** 2,
       missing: 0,
     }))
@@ -19,7 +19,7 @@ it('names each node once, for the column with a learned scale that it dominates 
   })
   const message =
     'its column "load" varies 50 times as much as on the other nodes, which distorts the learned scale'
-  expect(listSurveyOutliers({ survey }, data)).toEqual([{ node: 'b', round: 1, message }])
+  expect(listSurveyOutliers({ survey }, { unlearnt: data })).toEqual([{ node: 'b', round: 1, message }])
 })
 
 it('names a node in another unit with its columns and label, but quotes no figure and ignores categories and rounded numbers', () => {
@@ -35,5 +35,29 @@ it('names a node in another unit with its columns and label, but quotes no figur
   const message = expect.stringMatching(
     /^its values of column "temp", the label lie far outside\D*create another one after the repair$/,
   ) as string
-  expect(listSurveyOutliers({ survey }, data)).toEqual([{ node: 'c', round: 1, message }])
+  expect(listSurveyOutliers({ survey }, { unlearnt: data })).toEqual([{ node: 'c', round: 1, message }])
 })
+
+it.each(['unlearnt', 'data'])(
+  'names the node and the columns that the scale leaves out, given %s',
+  (field) => {
+    const survey = new Survey(
+      { minimumSamples: 1, columns: 2, classes: 0, labels: 1 },
+      { digest: '', size: 0 },
+    )
+    const usual = { count: 30, mean: 0, squares: 30, missing: 0 }
+    for (const [node, column] of Object.entries({ a: usual, b: usual, c: { ...usual, squares: 3e11 } }))
+      survey.add(node, {
+        round: 1,
+        samples: 30,
+        columns: [usual, column],
+        classes: [],
+        labels: { columns: [column] },
+      })
+    const data = JSON.stringify({ columns: [{ name: 'speed' }, { name: 'load', learnt: { scale: true } }] })
+    const message = expect.stringMatching(
+      /^its values of column "load", the label .* do not set the scale/,
+    ) as string
+    expect(listSurveyOutliers({ survey }, { [field]: data })).toEqual([{ node: 'c', round: 1, message }])
+  },
+)

@@ -8,10 +8,13 @@ import { describeDistant } from '#federation/coordinator/summary/distant-nodes.t
 import { findNewestResults } from '#federation/coordinator/summary/finished-rounds.ts'
 import { formatValue } from '#federation/coordinator/summary/largest-update.ts'
 import { readEvaluationSettings } from '#federation/metrics/settings.ts'
+import type { AbsurdColumn } from '#federation/survey/aggregator.ts'
 import type { Outliers } from '#federation/wire/generated/tributary.ts'
 import { getHubType } from '#hub/campaign-types/index.ts'
 import { memoizeLast } from '#util/memoize.ts'
 import { listNumberColumns, listSurveyedColumns } from '#training/data/learned-scales.ts'
+import { formatList } from '#util/text/shorten.ts'
+import type { BaseVersion } from '../survey-phase.ts'
 import { addOutliers, MAX_OUTLIERS } from './outliers.ts'
 
 const cacheOutliers = memoizeLast<OutliersRecord>()
@@ -60,28 +63,51 @@ function getEarlierOutliers(campaign: Campaign): OutliersRecord {
   return findNewestResults(campaign)?.outliers ?? { nodes: campaign.start?.outliers ?? [], peaks: {} }
 }
 
-/** @param data the EdgeModel's data description */
+/** Names each node once. One that the survey has left out of a scale comes first. */
 export function listSurveyOutliers(
   { survey }: Pick<Campaign, 'survey'>,
-  data = '',
-  keepsScales = data !== '',
+  { unlearnt = '', data = unlearnt }: Pick<BaseVersion, 'unlearnt' | 'data'>,
+  keepsScales = unlearnt !== '',
 ): Outlier[] {
-  const numbers = toTitles(listNumberColumns(data))
-  const learned = toTitles(listSurveyedColumns(data))
-  const outliers = new Map<string, Outlier>()
+  if (!survey) return []
+  const absurd = survey.listAbsurd()
+  const spoiled = new Set(absurd.map(({ place }) => place))
+  const learned = toTitles(listSurveyedColumns(unlearnt))
   const kept = keepsScales
     ? '. The EdgeModel keeps the scales of this survey, so create another one after the repair'
     : ''
-  for (const [node, places] of survey?.distant.list() ?? []) {
-    const titles = places.flatMap((place) => numbers.get(place) ?? [])
-    if (titles.length > 0) outliers.set(node, { node, round: 1, message: describeDistant(titles) + kept })
-  }
-  for (const { node, place, ratio } of survey?.dominant.list() ?? []) {
-    if (outliers.has(node) || !learned.has(place)) continue
-    const message = `its ${place === undefined ? 'label' : learned.get(place)} varies ${formatValue(ratio)} times as much as on the other nodes, which distorts the learned scale`
-    outliers.set(node, { node, round: 1, message })
-  }
+  const distant = [...survey.distant.list()].flatMap(([node, places]) =>
+    places.map((place) => ({ node, place })),
+  )
+  const dominant = survey.dominant.list().filter(({ place }) => learned.has(place) && !spoiled.has(place))
+  const found = [
+    ...describeColumns(absurd, data, describeAbsurd),
+    ...describeColumns(distant, unlearnt, (titles) => describeDistant(titles) + kept),
+    ...dominant.map(({ node, place, ratio }) => ({
+      node,
+      message: `its ${place === undefined ? 'label' : learned.get(place)} varies ${formatValue(ratio)} times as much as on the other nodes, which distorts the learned scale`,
+    })),
+  ]
+  const outliers = new Map<string, Outlier>()
+  for (const { node, message } of found) outliers.getOrInsert(node, { node, round: 1, message })
   return [...outliers.values()].slice(0, MAX_OUTLIERS)
+}
+
+function describeColumns(
+  columns: readonly AbsurdColumn[],
+  data: string,
+  describe: (titles: readonly string[]) => string,
+): Omit<Outlier, 'round'>[] {
+  const numbers = toTitles(listNumberColumns(data))
+  return [...Map.groupBy(columns, ({ node }) => node)].flatMap(([node, own]) => {
+    const titles = own.flatMap(({ place }) => numbers.get(place) ?? [])
+    return titles.length === 0 ? [] : { node, message: describe(titles) }
+  })
+}
+
+/** The text quotes no figure, because the status must not show a node's statistics. */
+function describeAbsurd(titles: readonly string[]): string {
+  return `its values of ${formatList(titles, 5)} are far larger than those of the other nodes, so they do not set the scale. The node still trains on them. Look for an error code such as -9999, and add it to the data set's list missing, or convert another unit with scale and offset in its columns`
 }
 
 /** Names the columns by their place. The label has none. */

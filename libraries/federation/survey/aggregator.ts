@@ -1,7 +1,8 @@
 // Aggregates the nodes' data summaries in constant memory. The result is bit-identical for any order of nodes.
 import type { ColumnStatistics } from '#training/data/learned-scales.ts'
 
-import { toFixedPoint, ratio, SCALE_BITS } from './fixed-point.ts'
+import { PooledColumn } from './pooled-column.ts'
+import { addSums, type ColumnSums, getSpread, NO_SUMS, toSums } from './sums.ts'
 import type { ColumnSummary, SparseColumn, Summary } from './summary.ts'
 
 export interface Statistics {
@@ -14,33 +15,30 @@ export interface Statistics {
   readonly labels?: { readonly columns: ColumnStatistics[] } | undefined
 }
 
-/** Exact fixed-point sums of the values and of their squares. */
-interface Sums {
-  count: bigint
-  values: bigint
-  squares: bigint
-  missing: number
-  coarseNodes: number
+export interface AbsurdColumn {
+  readonly node: string
+  /** Index of the input column; undefined for the label. */
+  readonly place: number | undefined
 }
 
-interface ColumnSums {
-  readonly measured: Sums
+interface Totals {
+  readonly measured: PooledColumn
   /** Gives the scale only if no node has measured the column, because its mean of 0 would distort theirs. */
-  readonly sparse: Sums
+  sparse: ColumnSums
 }
 
 const MAX_FLOAT32 = 3.5e38
 
 export class SurveyAggregator {
-  readonly #columns: ColumnSums[]
-  readonly #labels: ColumnSums[]
+  readonly #columns: Totals[]
+  readonly #labels: Totals[]
   #classes: readonly number[]
   #nodes = 0
   #samples = 0
 
   constructor(columns: number, classes: number, labels = 0) {
-    this.#columns = createSums(columns)
-    this.#labels = createSums(labels)
+    this.#columns = createTotals(columns)
+    this.#labels = createTotals(labels)
     this.#classes = new Array<number>(classes).fill(0)
   }
 
@@ -59,12 +57,12 @@ export class SurveyAggregator {
     return invalidIndex < 0 ? undefined : `it reports invalid statistics for column ${invalidIndex + 1}`
   }
 
-  add({ samples, columns, classes, labels }: Summary): void {
+  add({ samples, columns, classes, labels }: Summary, node = ''): void {
     if (samples === 0) return
     this.#nodes += 1
     this.#samples += samples
-    addColumns(this.#columns, columns)
-    addColumns(this.#labels, labels?.columns ?? [])
+    addColumns(this.#columns, columns, node)
+    addColumns(this.#labels, labels?.columns ?? [], node)
     this.#classes = this.#classes.map((sum, index) => sum + (classes[index] ?? 0))
   }
 
@@ -77,11 +75,18 @@ export class SurveyAggregator {
       ...(this.#labels.length > 0 && { labels: { columns: this.#labels.map(toStatistics) } }),
     }
   }
+
+  /** The columns of single nodes that the means and deviations leave out. */
+  listAbsurd(): AbsurdColumn[] {
+    const labels = this.#labels.map((label) => [undefined, label] as const)
+    return [...this.#columns.entries(), ...labels].flatMap(([place, { measured }]) =>
+      measured.getSums().absurd.map((node) => ({ node, place })),
+    )
+  }
 }
 
-function createSums(length: number): ColumnSums[] {
-  const empty = { count: 0n, values: 0n, squares: 0n, missing: 0, coarseNodes: 0 }
-  return Array.from({ length }, () => ({ measured: { ...empty }, sparse: { ...empty } }))
+function createTotals(length: number): Totals[] {
+  return Array.from({ length }, () => ({ measured: new PooledColumn(), sparse: NO_SUMS }))
 }
 
 function fromSparse({ count, missing, magnitude }: SparseColumn): ColumnSummary {
@@ -99,35 +104,23 @@ function isValid({ count, mean, squares, missing, sparse }: ColumnSummary): bool
   )
 }
 
-function addColumns(totals: readonly ColumnSums[], columns: readonly ColumnSummary[]): void {
+function addColumns(totals: readonly Totals[], columns: readonly ColumnSummary[], node: string): void {
   for (const [index, column] of columns.entries()) {
-    const sums = totals[index]
-    if (!sums) continue
-    if (column.sparse) addColumn(sums.sparse, fromSparse(column.sparse))
-    else addColumn(sums.measured, column)
+    const total = totals[index]
+    if (!total) continue
+    if (column.sparse) total.sparse = addSums(total.sparse, toSums(fromSparse(column.sparse)))
+    else total.measured.add(node, column)
   }
 }
 
-function addColumn(sums: Sums, { count, mean, squares, missing, coarse }: ColumnSummary): void {
-  const number = BigInt(count)
-  const fixedMean = toFixedPoint(mean)
-  sums.count += number
-  sums.missing += missing
-  if (coarse) sums.coarseNodes += 1
-  sums.values += number * fixedMean
-  sums.squares += (toFixedPoint(squares) << SCALE_BITS) + number * fixedMean * fixedMean
-}
-
-function toStatistics({ measured, sparse }: ColumnSums): ColumnStatistics {
-  const { count, values, squares, coarseNodes } = measured.count > 0n ? measured : sparse
-  const missing = measured.missing + sparse.missing
-  if (count === 0n) return { count: 0, mean: 0, deviation: 0, missing }
-  const variance = ratio(squares * count - values * values, (count * count) << (2n * SCALE_BITS))
+function toStatistics({ measured, sparse }: Totals): ColumnStatistics {
+  const { all, sound } = measured.getSums()
+  const scaling = all.count > 0 ? sound : sparse
+  const { count, coarseNodes } = scaling
   return {
-    count: Number(measured.count + sparse.count),
-    missing,
-    mean: ratio(values, count << SCALE_BITS),
-    deviation: Math.sqrt(variance),
-    ...(coarseNodes > 0 && { coarseNodes }),
+    count: all.count + sparse.count,
+    missing: all.missing + sparse.missing,
+    ...getSpread(scaling),
+    ...(count > 0 && coarseNodes > 0 && { coarseNodes }),
   }
 }

@@ -1,6 +1,6 @@
 // Collects the nodes' data summaries before the first round. The summaries stay in memory, so a hub restart repeats an
 // unfinished survey. The result is persisted in the campaign's start record.
-import { SurveyAggregator, type Statistics } from '../../survey/aggregator.ts'
+import { type AbsurdColumn, SurveyAggregator, type Statistics } from '../../survey/aggregator.ts'
 import type { DataSummary, SurveyPlan } from '../../wire/generated/tributary.ts'
 import type { BlobReference } from '../store/blobs.ts'
 import { DistantNodes } from '../summary/distant-nodes.ts'
@@ -36,7 +36,7 @@ export class Survey {
     if (this.#responded.has(node)) return undefined
     const problem = this.#total.validate(summary)
     if (problem !== undefined) return problem
-    this.#total.add(summary)
+    this.#total.add(summary, node)
     this.dominant.add(node, summary)
     const labels = summary.labels?.columns.map((label) => [undefined, label] as const) ?? []
     // A coarse summary has only the order of magnitude of its deviation.
@@ -52,6 +52,10 @@ export class Survey {
     if (participants.filter((node) => this.#responded.has(node)).length < minimumUpdates) return false
     const isPending = (node: string) => !this.#responded.has(node) && !round.getFailure(node)
     return participants.filter(isPending).every((node) => nowMs >= getUntilMs(node))
+  }
+
+  listAbsurd(): AbsurdColumn[] {
+    return this.#total.listAbsurd()
   }
 
   statistics(): Statistics {

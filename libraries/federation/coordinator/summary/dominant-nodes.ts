@@ -1,5 +1,6 @@
-// Finds the nodes whose values dominate a column's surveyed scale. One huge cell shrinks the scaled values of all other
-// nodes to nearly zero, yet no loss or update stands out. Memory grows with the columns, not with the nodes.
+// Finds the nodes whose values dominate a column's surveyed scale, for a warning where the survey cannot tell whether
+// they are wrong. No loss or update stands out then. Memory grows with the columns, not with the nodes.
+import { MAX_RATIO } from '#federation/survey/pooled-column.ts'
 import type { DataSummary } from '#federation/wire/generated/tributary.ts'
 import { EMPTY, getDeviation, type Moments, pool } from './moments.ts'
 
@@ -18,9 +19,6 @@ export interface DominantNode {
   /** The node's standard deviation divided by that of the other nodes' pooled values. */
   readonly ratio: number
 }
-
-/** Differences between the nodes' means widen the pooled deviation, so ordinary skew stays far below this. */
-const MAX_RATIO = 30
 
 export class DominantNodes {
   readonly #columns = new Map<DominantNode['place'], Column>()
