@@ -3,7 +3,7 @@ import { isParticipant } from '#federation/coordinator/campaign/authorization.ts
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
-import type { Blob, TierPlan } from '#federation/wire/generated/tributary.ts'
+import type { Blob, ScoredBase, TierPlan } from '#federation/wire/generated/tributary.ts'
 import { listGraphBlobs } from '#federation/wire/graphs.ts'
 
 export interface AccessContext {
@@ -28,7 +28,8 @@ export function assertCanRead(
 /** All blobs that the zone's training pods may request. */
 export function listPlanBlobs({ start, basis, merged }: TierPlan): Blob[] {
   const offers = [basis, merged].flatMap((offer) => [offer?.parameters, ...getDeltaBlobs(offer)])
-  return [...getGraphBlobs(start), ...offers].filter((blob) => blob !== undefined)
+  const base = [start?.parameters, start?.scoredBase?.parameters, ...getGraphBlobs(start?.scoredBase)]
+  return [...getGraphBlobs(start), ...base, ...offers].filter((blob) => blob !== undefined)
 }
 
 /** Prefetches the newest delta, if any, instead of the full parameters. Most pods have the previous parameters. */
@@ -37,7 +38,7 @@ export function listPrefetchBlobs({ start, basis, merged }: TierPlan): Blob[] {
   return [...getGraphBlobs(start), ...offers].filter((blob) => blob !== undefined)
 }
 
-function getGraphBlobs(start: TierPlan['start']): (Blob | undefined)[] {
+function getGraphBlobs(start: ScoredBase | undefined): (Blob | undefined)[] {
   return Object.values(listGraphBlobs(start?.graphs))
 }
 

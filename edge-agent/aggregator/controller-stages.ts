@@ -70,7 +70,8 @@ export class ControllerStages implements Stages {
   }
 
   async #start(campaign: Campaign, { start }: TierPlan): Promise<boolean> {
-    if (!start || campaign.start) return false
+    const hasAll = campaign.start && (campaign.start.scoredBase ?? !start?.scoredBase)
+    if (!start || hasAll) return false
     await campaign.saveStart(toStartRecord(start, getPlanType(campaign.plan).hasGraphs))
     return true
   }

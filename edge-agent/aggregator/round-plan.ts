@@ -29,6 +29,12 @@ export function toStartRecord(start: CampaignStart, hasGraphs = true): StartReco
     trainableCount: start.trainableCount,
     tensors: start.tensors.map(({ dimensions, trainable }) => ({ shape: dimensions, trainable })),
     localRanges: start.localRanges.map(({ start: first, end }) => ({ start: first, end })),
+    ...(start.scoredBase && {
+      scoredBase: {
+        graphs: toGraphsRecord(start.scoredBase.graphs, true),
+        parameters: requireField(start.scoredBase.parameters, 'start.scored_base.parameters'),
+      },
+    }),
   }
 }
 

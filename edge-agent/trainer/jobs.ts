@@ -118,6 +118,10 @@ export interface EvaluateJob<Files = GraphFiles> extends GraphJob<Files> {
   readonly evaluation?: EvaluationSettings | undefined
   /** Tells a container trainer that the node never trains, so that it scores all its data. */
   readonly isEvaluator?: boolean
+  /** Leaves out the samples that earlier campaigns have trained on, if `overlap` allows that. */
+  readonly isComparison?: boolean
+  /** Makes a campaign that grows trees evaluate this model instead, on the same samples. */
+  readonly baseModel?: { readonly graphs: GraphFiles; readonly parameters: string } | undefined
   /** Asks the built-in engine for `heldOutDigest`. */
   readonly digestsHeldOut?: boolean
   /** Asks the built-in engine to evaluate the quantized form too, if there are a graph for it and `evaluation`. */
@@ -178,6 +182,10 @@ export interface EvaluateJobResult {
   readonly warnings?: string[]
   /** Identifies the held-out samples. It stays on the node. */
   readonly heldOutDigest?: string
+  /** Set if earlier campaigns have trained on held-out samples. See data/compared-samples.ts. */
+  readonly overlap?: { readonly isRemovable: boolean; readonly isLarge: boolean } | undefined
+  /** Set if the loss has class weights, which that of a comparison would lack. */
+  readonly hasWeightedLoss?: boolean
   /** Set if the data set is read again for each round. It stays on the node. */
   readonly isReread?: boolean
   /** Only for a job with `rows`. */

@@ -27,6 +27,7 @@ import { PodPrivacy } from './privacy/pod-privacy.ts'
 import { type BuiltinOptions, createBuiltinEngine } from './thread/builtin-engine.ts'
 import { UnsettledUpdates } from './outbox/unsettled.ts'
 import { type UplinkListener, Uplink } from './uplink/uplink.ts'
+import { BaseComparison } from './participant/base-comparison.ts'
 import { type WorkContext, executeWork } from './participant/execute-work.ts'
 import { AcceptancesRecord, ParentRecord } from './state-files.ts'
 
@@ -107,7 +108,8 @@ async function participate(options: TrainOptions, privacy?: PodPrivacy): Promise
   const recordUpdate = async () => await privacy?.recordUpdate(outbox)
   const callbacks = { notify, reportKept, onAccepted, hasSeenController, recordUpdate }
   const { minCount, isEvaluator } = options
-  const settings = { retrains: splitsInBlocks(options), minCount, isEvaluator }
+  const comparison = options.protection?.guarantee ? undefined : new BaseComparison()
+  const settings = { retrains: splitsInBlocks(options), minCount, isEvaluator, comparison }
   const context: WorkContext = { ...shared, ...files, ...callbacks, ...settings, trainer, http: uplink }
   let isFinished = false
   try {

@@ -32,7 +32,7 @@ export function getCompileSettings(
   return { ...getSettings(plan, base, survey), type: name }
 }
 
-/** The settings with which the base version of a campaign that replaces its model is compiled for the evaluators. */
+/** The settings with which the base version of a campaign that replaces its model is compiled for evaluation. */
 export function getBaseSettings({ training }: CheckedCampaignPlan): CompileSettings {
   const configuration = JSON.stringify({ loss: parseTraining(training).loss })
   return { type: 'Evaluation', evaluationOnly: true, configuration }

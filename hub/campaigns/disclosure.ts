@@ -96,6 +96,7 @@ const round = apply<RoundState>({
   late: isPublic,
   details: withheld,
   scores: isDeclared,
+  comparison: withheld,
   noMetrics: isPublic,
   partlyEvaluated: isPublic,
   enoughUpdates: isPublic,
@@ -114,6 +115,7 @@ const summary = apply<EvaluationSummary>({
   metricError: isPublic,
   details: withheld,
   scores: isDeclared,
+  comparison: withheld,
 })
 
 const participant = apply<ParticipantState>({

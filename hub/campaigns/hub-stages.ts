@@ -45,6 +45,7 @@ import { dropMergedBytes } from '#federation/coordinator/merging/cleanup.ts'
 import type { Stages } from '#federation/coordinator/campaign/stages.ts'
 import { awaitsSurvey, type BaseVersion, beginTraining, validateSurvey } from './survey-phase.ts'
 import { putGraphs } from './put-graphs.ts'
+import { compareWithBase } from './results/compare-with-base.ts'
 import { summarizeScores } from './results/summarize-scores.ts'
 import { compileScoredBase } from './scored-base.ts'
 import { isSystemError } from './system-error.ts'
@@ -183,7 +184,8 @@ export class HubStages implements Stages {
     const outliers = addRoundOutliers(campaign, round)
     const summaries = await getHubType(campaign.plan).summarize(campaign, round, this.#context.createNoiseKey)
     const scores = await summarizeScores(campaign, round, summaries.participation)
-    const summary = { ...summaries.summary, ...(scores && { scores }) }
+    const comparison = await compareWithBase(campaign, round)
+    const summary = { ...summaries.summary, ...(scores && { scores }), ...(comparison && { comparison }) }
     const results = { ...summaries, summary, outliers, ...trackMembers(campaign, round) }
     await round.save('closed', { closedMs, results, sent })
     campaign.sent.subtract(sent)

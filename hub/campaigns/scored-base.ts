@@ -1,4 +1,4 @@
-// A campaign that replaces its model starts from parameters that say nothing about the base version. Its evaluators
+// A campaign that replaces its model starts from parameters that say nothing about the base version. Its nodes
 // therefore score that version with graphs of its own, as an Evaluation task would.
 import { getPlanType } from '#federation/campaign-types.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
@@ -18,7 +18,7 @@ interface Context extends Pick<MergeStepContext, 'blobs' | 'compiler'> {
 /** A version that does not compile only lacks its score, and never fails the campaign. */
 export async function compileScoredBase(campaign: Campaign, context: Context): Promise<void> {
   const { plan, start, failure, signal } = campaign
-  if (!plan.evaluators || !start || start.scoredBase || failure || plan.finished) return
+  if (!start || start.scoredBase || failure || plan.finished) return
   if (!getPlanType(plan).replacesModel) return
   await context.blobs.hold(async () => {
     const scoredBase = await compile(campaign, start, context).catch((error: unknown) => {

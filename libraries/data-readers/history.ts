@@ -47,6 +47,23 @@ export function applyHistory(history: History, split: SplitIndices, samples: Sam
   return { training: split.training, heldOut: split.heldOut.filter((sample) => states[sample] !== TRAINED) }
 }
 
+/**
+ * Returns the positions in `split.heldOut` of the samples that no earlier campaign has trained on. A sample also
+ * counts if the split trains on a repeat of it, because the new model then knows it as well as the old one.
+ */
+export function listUnseen(history: History, split: SplitIndices, samples: SampleIdentity): Uint32Array {
+  const { heldOut } = split
+  const isTrainedIn = (record: History): ((at: number) => boolean) => {
+    const states = findStates(record, samples)
+    return (at) => states[heldOut[at] as number] === TRAINED
+  }
+  const wasTrained = isTrainedIn(history)
+  const unseen = listIndices(heldOut.length, (at) => !wasTrained(at))
+  if (unseen.length === heldOut.length) return unseen
+  const isTrainedNow = isTrainedIn(addToHistory(NO_HISTORY, split, samples))
+  return listIndices(heldOut.length, (at) => !wasTrained(at) || isTrainedNow(at))
+}
+
 function findStates(
   { ranges, keys }: History,
   { count, getHashes, spans, groups }: SampleIdentity,

@@ -51,7 +51,12 @@ const evaluation = fields<wire.EvaluationResult>({
   metrics: under('metrics', plain),
   noisedMetric: under('metrics', fields<wire.Ratio>({ sum: plain, count: plain })),
   statistics: under(['sums', 'cells'], statistics),
-  initial: under('initial', fields<wire.InitialEvaluation>({ samples: plain, metrics: plain, statistics })),
+  initial: under(
+    'initial',
+    fields<wire.InitialEvaluation>({ samples: plain, metrics: plain, statistics, wasTrainedOn: plain }),
+  ),
+  // The owner has approved one evaluation of the initial model, and not one for each round.
+  comparison: withheld,
   trainer: under(
     'trainer',
     fields<wire.TrainerReport>({ round: plain, training: ratios, received: ratios, warnings: plain }),

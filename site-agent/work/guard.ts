@@ -71,7 +71,8 @@ async function admit(
     const target = blobFile(join(paths.campaigns, uid, 'blobs'), blob)
     if ((await getFileSize(target)) !== blob.size) await copyFile(blobFile(dir, blob), target)
   }
-  return { ...work, value: { ...work.value, graphs: toCompiledGraphs(own) } } as GraphWork
+  // The site has not compiled or approved what `base` names.
+  return { ...work, value: { ...work.value, graphs: toCompiledGraphs(own), base: undefined } } as GraphWork
 }
 
 const isBase = (work: Work): boolean => work.value.round === 0

@@ -13,6 +13,7 @@ import { listCountingSamples } from '#training/runtime/sample-weights.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { memoize } from '#util/memoize.ts'
 import { CampaignSamples, type DividedSamples } from '../data/campaign-samples.ts'
+import { selectEvaluated } from '../data/compared-samples.ts'
 import { isTooSmall } from '../data/count-samples.ts'
 import { digestHeldOut } from '../data/held-out-digest.ts'
 import { HistoryStore } from '../data/history-store.ts'
@@ -67,22 +68,40 @@ class TreeTrainer {
   }
 
   async evaluate(job: EvaluateJob<ModelFiles>, signal: AbortSignal): Promise<EvaluateJobResult> {
-    const { descriptor, forest: grown, samples, heldOut: rows } = await this.#load(job, signal)
-    // An evaluator's loss is compared with that of the base version, whose file has no class weights.
-    const forest = job.isEvaluator ? { ...grown, classWeights: new Float32Array() } : grown
+    const { descriptor, forest: grown, samples, heldOut: binned } = await this.#load(job, signal)
+    // The base version's file has no class weights, so a loss that is compared with it has none either.
+    const forest =
+      job.isEvaluator === true || job.isComparison ? { ...grown, classWeights: new Float32Array() } : grown
     const { samples: manifest } = descriptor
     const data = this.#getSamples(job).updateReport()
-    const about = { columns: samples.columns, data, ...(samples.grows && { isReread: true }) }
-    if (await isTooSmall(job, samples.heldOut, manifest)) return { ...WITHHELD_EVALUATION, ...about }
+    const { heldOut, overlap } = selectEvaluated(samples, job)
+    const about = {
+      columns: samples.columns,
+      data,
+      ...(overlap && { overlap }),
+      ...(samples.grows && { isReread: true }),
+    }
+    if (await isTooSmall(job, heldOut, manifest)) return { ...WITHHELD_EVALUATION, ...about }
+    const digest = job.digestsHeldOut && { heldOutDigest: await digestHeldOut(heldOut, manifest) }
+    if (job.baseModel) {
+      const { evaluateBaseModel } = await import('../onnx/base-model.ts')
+      return {
+        ...(await evaluateBaseModel(job.baseModel, { samples: heldOut, signal }, job.evaluation)),
+        ...digest,
+      }
+    }
+    const rows =
+      heldOut === samples.heldOut ? binned : new BinnedRows(descriptor.trees, heldOut, loadBoostingKernels())
     const result = await evaluateWithStatistics(
       { manifest, evaluate: async (request) => await evaluateForest({ rows, forest, manifest }, request) },
-      { parameters: new Float32Array(), samples: samples.heldOut, minCount: job.minCount, signal },
+      { parameters: new Float32Array(), samples: heldOut, minCount: job.minCount, signal },
       job.evaluation,
     )
     return {
       ...result,
       ...about,
-      ...(job.digestsHeldOut && { heldOutDigest: await digestHeldOut(samples.heldOut, manifest) }),
+      ...digest,
+      ...(forest.classWeights.length > 0 && { hasWeightedLoss: true }),
     }
   }
 

@@ -10,10 +10,10 @@ import { getRowsSettings, type RowsSettings } from '#data-readers/row-protection
 import { applySplit, type SampleSet, type SplitOptions, type SplitSources } from '#data-readers/sample-set.ts'
 import { toSampleSet } from '#data-readers/table-set.ts'
 import type { DataJob, GraphJob, SurveyJob } from '../jobs.ts'
-import type { HistoryStore } from './history-store.ts'
+import type { HistoryStore, RecordedSplit } from './history-store.ts'
 import { type Extent, type SampleRecord, SampleRecords } from './sample-record.ts'
 
-export interface DividedSamples extends SplitSources {
+export interface DividedSamples extends SplitSources, Pick<RecordedSplit, 'unseen'> {
   /** Digest of the input's layout, such as the names of the feature columns. */
   readonly columns: string
   /** The split time, if samples have timestamps. */
@@ -124,8 +124,8 @@ export class CampaignSamples {
     })
     const { source, columns } = division
     const { grows } = data
-    const split = (await this.#history?.apply(division, job.retrains === true)) ?? division
-    return { ...applySplit(source, split), columns, border: division.border, grows }
+    const split: RecordedSplit = (await this.#history?.apply(division, job.retrains === true)) ?? division
+    return { ...applySplit(source, split), columns, border: division.border, grows, unseen: split.unseen }
   }
 
   /** Reports the read even if the data does not fit, because the skip counts may explain why. */

@@ -4,7 +4,14 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 import * as z from 'zod'
 
-import { addToHistory, applyHistory, type History, joinNumbers, NO_HISTORY } from '#data-readers/history.ts'
+import {
+  addToHistory,
+  applyHistory,
+  type History,
+  joinNumbers,
+  listUnseen,
+  NO_HISTORY,
+} from '#data-readers/history.ts'
 import type { Division, SampleIdentity, SplitIndices } from '#data-readers/sample-set.ts'
 import { NO_RECORD } from '#federation/wire/reports/released-messages.ts'
 import { readArrayFile, toFloat64s, writeArrayFile } from '#util/files/array-file.ts'
@@ -25,6 +32,11 @@ const MIN_DRAWN_SHARE = 0.8
 
 const DOUBT = `${NO_RECORD}, so if it took part in them, this retraining may score some of those samples; that ends when enough rows are new`
 
+export interface RecordedSplit extends SplitIndices {
+  /** See listUnseen. Absent if that is all held-out samples. */
+  readonly unseen?: Uint32Array | undefined
+}
+
 export class HistoryStore {
   /** For the data report of the last split. */
   notes: string[] = []
@@ -35,7 +47,7 @@ export class HistoryStore {
   }
 
   /** Records the split before anything trains on it. A retraining's split first loses what was trained on. */
-  async apply(division: Division, retrains: boolean): Promise<SplitIndices> {
+  async apply(division: Division, retrains: boolean): Promise<RecordedSplit> {
     const { identity } = division
     if (!identity || division.training.length === 0) return division
     this.notes = []
@@ -46,7 +58,7 @@ export class HistoryStore {
       const split = retrains ? await this.#narrow(division, identity, history) : division
       const next = addToHistory(history ?? NO_HISTORY, split, identity)
       if (next !== history) await this.#write(TRAINED_FILE, next)
-      return split
+      return history && !retrains ? { ...split, unseen: listUnseen(history, split, identity) } : split
     } finally {
       lock?.release()
     }

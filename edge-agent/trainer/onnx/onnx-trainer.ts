@@ -13,6 +13,7 @@ import { newBatch } from '#training/runtime/samples.ts'
 
 import type { RunnerSettings } from '../campaign-types/node-type.ts'
 import { CampaignSamples, type DividedSamples } from '../data/campaign-samples.ts'
+import { selectEvaluated } from '../data/compared-samples.ts'
 import { hasTrainingSamples, isTooSmall } from '../data/count-samples.ts'
 import { HistoryStore } from '../data/history-store.ts'
 import { digestHeldOut } from '../data/held-out-digest.ts'
@@ -96,19 +97,25 @@ export class OnnxTrainer {
     const { trainers, samples } = await this.#load(job, signal)
     const { shared, device } = trainers
     const { manifest } = shared
-    const about = { columns: samples.columns, device, ...(samples.grows && { isReread: true }) }
-    if (await isTooSmall(job, samples.heldOut, manifest))
+    const { heldOut, overlap } = selectEvaluated(samples, job)
+    const about = {
+      columns: samples.columns,
+      device,
+      ...(overlap && { overlap }),
+      ...(samples.grows && { isReread: true }),
+    }
+    if (await isTooSmall(job, heldOut, manifest))
       return { ...WITHHELD_EVALUATION, ...about, data: this.#updateReport() }
     const global = await this.#parameters.read(job.parameters, manifest.parameterCount)
     const state = await readState(job)
     const result = await withGraphErrors(signal, async () => {
       const parameters = getPersonalParameters(manifest, global, state)
-      const request = { parameters, samples: samples.heldOut, signal }
+      const request = { parameters, samples: heldOut, signal }
       return await (job.rows
         ? evaluateWithNoise(shared, request, job.rows)
         : evaluateWithStatistics(shared, { ...request, minCount: job.minCount }, job.evaluation))
     })
-    await assertFiniteMetrics(result.metrics, samples.heldOut, manifest)
+    await assertFiniteMetrics(result.metrics, heldOut, manifest)
     const float32 = getPersonalParameters(manifest, global, state) === global ? result : undefined
     const form = await evaluateAnyForm(job, { manifest, parameters: global, samples, float32, signal })
     const data = this.#updateReport()
@@ -118,7 +125,7 @@ export class OnnxTrainer {
       ...about,
       data,
       ...countSamples(job, samples),
-      ...(job.digestsHeldOut && { heldOutDigest: await digestHeldOut(samples.heldOut, manifest) }),
+      ...(job.digestsHeldOut && { heldOutDigest: await digestHeldOut(heldOut, manifest) }),
     }
   }
 
@@ -207,7 +214,10 @@ async function readState({ state }: TrainJob | EvaluateJob): Promise<ClientVecto
 }
 
 /** Converts errors from running the graphs into redacted TrainingFailures. */
-async function withGraphErrors<Result>(signal: AbortSignal, run: () => Promise<Result>): Promise<Result> {
+export async function withGraphErrors<Result>(
+  signal: AbortSignal,
+  run: () => Promise<Result>,
+): Promise<Result> {
   try {
     return await run()
   } catch (error) {

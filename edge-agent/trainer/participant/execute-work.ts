@@ -11,6 +11,7 @@ import type {
 } from '#federation/wire/generated/tributary.ts'
 
 import { type Work, usesModel } from './assignments.ts'
+import type { BaseComparison, ComparisonRequest } from './base-comparison.ts'
 import { describeDataFreeError } from '#util/redact-errors.ts'
 import { digestTraining } from '#federation/wire/training-digest.ts'
 import { hasHeldOutChanged } from './held-out-file.ts'
@@ -24,7 +25,7 @@ import {
 import { readMetrics, saveMetrics } from './metrics-file.ts'
 import type { EvaluateJob, ModelFiles, TrainJob, TrainerProgress, Trainer } from '../jobs.ts'
 import type { FinishedUpdate } from '../outbox/outbox.ts'
-import { type DownloadContext, prepare, type Prepared } from './prepare-work.ts'
+import { type DownloadContext, fetchBlob, prepare, type Prepared } from './prepare-work.ts'
 import { answerQuery } from './queries.ts'
 import { isStateLost, type StateFacts, StateLossFile } from './state-loss.ts'
 import { type SendContext, submitUpdate, recoverLastUpdate } from '../outbox/submit-update.ts'
@@ -46,6 +47,8 @@ export interface WorkContext extends SendContext, DownloadContext {
   readonly minCount?: number | undefined
   /** See TrainOptions. */
   readonly isEvaluator?: boolean | undefined
+  /** Absent under a guarantee, which pays for no second evaluation. */
+  readonly comparison?: BaseComparison | undefined
   /** Sends a best-effort message. */
   readonly notify: (message: ParticipantMessage) => void
 }
@@ -195,8 +198,12 @@ async function evaluate(
     digestsHeldOut: true,
     form: { ranges: assignment.ranges?.values },
   }
-  const { warnings = [], heldOutDigest, ...evaluated } = await context.trainer.evaluate(job, signal)
-  const report = await buildTrainerReport(context, warnings)
+  const outcome = await context.trainer.evaluate(job, signal)
+  const { warnings = [], heldOutDigest, ...evaluated } = outcome
+  const report = {
+    ...(await buildTrainerReport(context, warnings)),
+    ...(await compareWithBase(context, assignment, { job, evaluated: outcome, signal })),
+  }
   const result = { ...evaluated, ...report, ...(await reportChange(context, 'held-out.json', heldOutDigest)) }
   const answer = result.data
     ? { ...result, data: await openStateLoss(context).annotate(result.data) }
@@ -210,6 +217,27 @@ async function evaluate(
     })
   return {
     kind: { $case: 'evaluation', value: { round, parametersDigest, ...answer, ...(initial && { initial }) } },
+  }
+}
+
+/** Rejects only on abort. */
+async function compareWithBase(
+  context: WorkContext,
+  { base }: EvaluateAssignment,
+  request: Pick<ComparisonRequest, 'job' | 'evaluated' | 'signal'>,
+): Promise<Pick<EvaluationResult, 'comparison'>> {
+  if (!base || !context.comparison) return {}
+  const { trainer, log } = context
+  // Of the blobs of earlier assignments, only keptParameters stay in their folder.
+  const blobFolder = base.graphs ? join(dirname(context.blobFolder), 'base') : context.blobFolder
+  const fetch: ComparisonRequest['fetch'] = async (blob) =>
+    await fetchBlob({ ...context, blobFolder }, blob, request.signal)
+  try {
+    return { comparison: await context.comparison.compare({ ...request, trainer, base, fetch }) }
+  } catch (error) {
+    request.signal.throwIfAborted()
+    log.warn({ error: describeDataFreeError(error) }, 'failed to compare with the base version')
+    return {}
   }
 }
 

@@ -7,6 +7,7 @@ import { writeDurably } from '#util/files/durable.ts'
 import { tryReadRecord } from '#util/files/records.ts'
 
 import type { EvaluateJob, Trainer, TrainJob } from '../jobs.ts'
+import { pickScores } from './base-comparison.ts'
 
 const Numbers = z.array(z.number())
 const Statistic = z.object({ length: z.number(), indices: Numbers, values: Numbers })
@@ -23,6 +24,7 @@ const InitialRecord = z.object({
     statistics: z
       .object({ values: z.record(z.string(), Statistic), withheld: z.string(), ratios: Ratios.optional() })
       .optional(),
+    wasTrainedOn: z.boolean().optional(),
   }),
 })
 type InitialRecord = z.infer<typeof InitialRecord>
@@ -35,11 +37,8 @@ export async function evaluateInitial<Files>(
   signal: AbortSignal,
 ): Promise<InitialEvaluation | undefined> {
   if (job.round !== 1 || !evaluation) return undefined
-  const { samples, metrics, statistics } = await trainer.evaluate(
-    { ...job, kind: 'evaluate', evaluation },
-    signal,
-  )
-  return { samples, metrics, ...(statistics && { statistics }) }
+  const result = await trainer.evaluate({ ...job, kind: 'evaluate', evaluation }, signal)
+  return { ...pickScores(result), ...(result.overlap?.isLarge && { wasTrainedOn: true }) }
 }
 
 /** Keeps the result across restarts of the pod. A corrupt file, or one of another campaign, counts as absent. */

@@ -75,7 +75,7 @@ export async function prepare(
   }
 }
 
-async function fetchBlob(context: DownloadContext, blob: Blob, signal: AbortSignal): Promise<string> {
+export async function fetchBlob(context: DownloadContext, blob: Blob, signal: AbortSignal): Promise<string> {
   const { http, random, blobFolder, verified } = context
   try {
     return await downloadBlob(blob, blobFolder, {

@@ -6,6 +6,7 @@ import type { Protection } from '#federation/privacy/settings.ts'
 import { keepWarnings } from '#federation/trainer/report.ts'
 import type {
   EvaluationResult,
+  InitialEvaluation,
   ParticipantMessage,
   TrainingProgress,
 } from '#federation/wire/generated/tributary.ts'
@@ -98,23 +99,34 @@ function discloseEvaluation(
   // Whether the samples have changed depends on the data and has no noise. Whether they can change is a setting.
   const heldOutChanged = protection.guarantee ? result.isReread : result.heldOutChanged
   const only = protection.guarantee?.metric.name
-  const metrics = Object.entries(result.metrics)
-    .filter(([name]) => only === undefined || name === only)
-    .map(
-      ([name, value]) =>
-        [name, only === undefined ? Number(value.toPrecision(METRIC_DIGITS)) : value] as const,
-    )
+  const { base, result: compared } = { ...(!protection.guarantee && result.comparison) }
   return {
     round,
     parametersDigest,
-    samples: metrics.length === 0 ? 0 : 1,
-    metrics: Object.fromEntries(metrics),
+    ...discloseMeans(result, only),
+    ...(base && {
+      comparison: {
+        base: { ...discloseMeans(base), wasTrainedOn: base.wasTrainedOn },
+        result: compared && discloseMeans(compared),
+      },
+    }),
     ...(noisedMetric && { samples: 1, noisedMetric: { sum: noisedMetric.sum, count: noisedMetric.count } }),
     ...(columns !== undefined && { columns }),
     ...(heldOutChanged && { heldOutChanged }),
     ...(device && { device: { device: device.device, reason: device.reason, message: '' } }),
     ...(trainer && { trainer: keepWarnings(trainer) }),
   }
+}
+
+/** @param only the metric of a guarantee */
+function discloseMeans(evaluation: InitialEvaluation, only?: string): InitialEvaluation {
+  const metrics = Object.entries(evaluation.metrics)
+    .filter(([name]) => only === undefined || name === only)
+    .map(
+      ([name, value]) =>
+        [name, only === undefined ? Number(value.toPrecision(METRIC_DIGITS)) : value] as const,
+    )
+  return { samples: metrics.length === 0 ? 0 : 1, metrics: Object.fromEntries(metrics) }
 }
 
 export function discloseFailure(failure: TrainingFailure): TrainingFailure {

@@ -153,7 +153,7 @@ async function summarizeForm({ start, plan }: Campaign, round: Round): Promise<P
 
 export async function forEachStored(
   evaluations: readonly StoredEvaluation[],
-  visit: (record: EvaluationRecord, stored: NodeStatistics) => void,
+  visit: (record: EvaluationRecord, stored: NodeStatistics) => Promise<void> | void,
 ): Promise<void> {
   const sorted = evaluations.toSorted((a, b) => (a.record.participant < b.record.participant ? -1 : 1))
   for (let start = 0; start < sorted.length; start += CONCURRENT_READS) {
@@ -161,7 +161,7 @@ export async function forEachStored(
       record,
       stored: record.stored ? await round.statistics.read(record.participant) : {},
     }))
-    for (const { record, stored } of await Promise.all(reads)) visit(record, stored)
+    for (const { record, stored } of await Promise.all(reads)) await visit(record, stored)
   }
 }
 

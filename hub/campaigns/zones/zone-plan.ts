@@ -12,6 +12,7 @@ import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { pickSumLength } from '#federation/coordinator/campaign/codec.ts'
 import { checkPodRelease, getImageReleases } from '#federation/coordinator/campaign/pod-release.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
+import { toScoredBase } from '#federation/coordinator/campaign/training-settings.ts'
 import { getSettledRound } from '#federation/coordinator/placement.ts'
 import type { StartRecord } from '#federation/coordinator/store/records.ts'
 import type { PlannedZone } from '#federation/coordinator/plan/zones.ts'
@@ -82,9 +83,15 @@ function buildZoneRound(
   }
 }
 
-function toCampaignStart({ tensors, localRanges, graphs, ...start }: StartRecord): CampaignStart {
+function toCampaignStart({ tensors, localRanges, graphs, scoredBase, ...start }: StartRecord): CampaignStart {
   const shapes = tensors.map(({ shape, trainable }) => ({ dimensions: shape, trainable }))
-  return { ...start, graphs: toCompiledGraphs(graphs), tensors: shapes, localRanges }
+  return {
+    ...start,
+    graphs: toCompiledGraphs(graphs),
+    tensors: shapes,
+    localRanges,
+    scoredBase: toScoredBase(scoredBase),
+  }
 }
 
 function buildRoundBasis(campaign: Campaign, round: Round, members: ReadonlySet<string>): RoundBasis {

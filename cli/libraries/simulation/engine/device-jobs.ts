@@ -1,5 +1,6 @@
 // Turns an assignment into the job that a training pod would create, and runs it on the trainer pool.
 import { type GraphWork, type Work, usesModel } from '#edge-agent/trainer/participant/assignments.ts'
+import type { BaseComparison } from '#edge-agent/trainer/participant/base-comparison.ts'
 import type { ClientState } from '#edge-agent/trainer/outbox/client-state.ts'
 import {
   getEvaluationSettings,
@@ -11,6 +12,7 @@ import { getAssignedType, type CampaignType } from '#federation/campaign-types.t
 import { answerQuery } from '#edge-agent/trainer/participant/queries.ts'
 import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type {
+  Blob,
   CompiledGraphs,
   InitialEvaluation,
   ParticipantMessage,
@@ -35,6 +37,7 @@ export interface WorkContext {
   readonly protection: Protection | undefined
   readonly isEvaluator?: boolean
   readonly secrets: SimulatedSecrets
+  readonly comparison: BaseComparison
   /** The device's evaluation from before round 1, until it is sent with the first regular evaluation. */
   readonly unsent: { initial?: InitialEvaluation | undefined }
 }
@@ -55,7 +58,18 @@ export async function executeWork(
 
 async function runGraphs(
   { kind, value }: GraphWork,
-  { device, pool, blobs, state, updateFolder, unsent, protection, secrets, isEvaluator }: WorkContext,
+  {
+    device,
+    pool,
+    blobs,
+    state,
+    updateFolder,
+    unsent,
+    protection,
+    secrets,
+    isEvaluator,
+    comparison,
+  }: WorkContext,
   signal: AbortSignal,
 ): Promise<WorkAnswer> {
   // As on a pod, `privacy` rules out the statistics of metrics and the evaluation before round 1.
@@ -80,7 +94,12 @@ async function runGraphs(
   if (kind === 'evaluate') {
     const ofRole = isEvaluator ? { isEvaluator } : { form: { ranges: value.ranges?.values } }
     const job = { kind, ...parts, ...settings, ...ofRole }
-    const result = { ...(await pool.evaluate(job, signal)), initial: unsent.initial }
+    const evaluated = await pool.evaluate(job, signal)
+    const fetch = ({ digest }: Blob) => Promise.resolve(blobs.path(digest))
+    const request = value.base && { trainer: pool, base: value.base, fetch, job, evaluated, signal }
+    // As on a pod, a failure of the comparison does not fail the evaluation.
+    const compared = request && (await comparison.compare(request).catch(() => undefined))
+    const result = { ...evaluated, initial: unsent.initial, comparison: compared }
     unsent.initial = undefined
     return { kind: { $case: 'evaluation', value: { round: value.round, parametersDigest, ...result } } }
   }

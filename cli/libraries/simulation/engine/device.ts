@@ -7,6 +7,7 @@ import {
   type Work,
   usesModel,
 } from '#edge-agent/trainer/participant/assignments.ts'
+import { BaseComparison } from '#edge-agent/trainer/participant/base-comparison.ts'
 import { ClientState } from '#edge-agent/trainer/outbox/client-state.ts'
 import { discloseMessage } from '#edge-agent/trainer/privacy/disclosure.ts'
 import type { WithCryptography } from '#federation/privacy/masking/cryptography.ts'
@@ -79,6 +80,7 @@ export class Device {
   readonly #context: DeviceContext
   readonly #state: ClientState
   readonly #unsentEvaluation: WorkContext['unsent'] = {}
+  readonly #comparison = new BaseComparison()
   readonly #link: DeviceLink
   readonly #battery: VirtualBattery | undefined
   readonly #masking: DeviceMasking | undefined
@@ -269,7 +271,13 @@ export class Device {
   }
 
   #runWork({ work, abort }: Running): Promise<WorkAnswer> {
-    const place = { ...this.#context, device: this.name, state: this.#state, unsent: this.#unsentEvaluation }
+    const place = {
+      ...this.#context,
+      device: this.name,
+      state: this.#state,
+      unsent: this.#unsentEvaluation,
+      comparison: this.#comparison,
+    }
     return this.#queue.run(() => executeWork(work, place, abort.signal))
   }
 }

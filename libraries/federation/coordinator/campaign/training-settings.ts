@@ -1,7 +1,9 @@
 // What a node trains with in a round. Assignments carry it, and the members of a masked group sign it.
+import { getPlanType } from '#federation/campaign-types.ts'
 import { isQuantized } from '#federation/codecs/configuration.ts'
-import type { LocalTraining, TrainAssignment } from '#federation/wire/generated/tributary.ts'
+import type { LocalTraining, ScoredBase, TrainAssignment } from '#federation/wire/generated/tributary.ts'
 import { toCompiledGraphs } from '#federation/wire/graphs.ts'
+import { getGuarantee } from '../plan/protection.ts'
 import { withLimits } from '../plan/trainer-limits.ts'
 import type { StartRecord } from '../store/records.ts'
 import type { Campaign } from './campaign.ts'
@@ -37,12 +39,34 @@ function hasEarlierUpdate({ rounds }: Campaign, round: Round, node: string): boo
   return [...rounds.values()].some(({ number, updates }) => number < round.number && updates.has(node))
 }
 
-/** With quantized downloads, pods keep the initial parameters as the base of the last round's delta. */
+/** Pods keep the initial parameters for comparisons and, with quantized downloads, as the base of the last delta. */
 export function getKeptParameters(
-  { download }: Campaign,
-  { parameters }: StartRecord,
+  campaign: Campaign,
+  start: StartRecord,
 ): Pick<TrainAssignment, 'keptParameters'> {
-  return isQuantized(download) ? { keptParameters: parameters.digest } : {}
+  const { digest } = start.parameters
+  const isNeeded =
+    isQuantized(campaign.download) || findScoredBase(campaign, start)?.parameters?.digest === digest
+  return isNeeded ? { keptParameters: digest } : {}
+}
+
+/**
+ * What participants compare a round's model with. Under a guarantee that would cost epsilon. A container trainer may
+ * count its evaluations or keep state in them, so it is compared by its initial evaluation.
+ */
+export function findScoredBase(
+  { plan }: Pick<Campaign, 'plan'>,
+  { parameters, scoredBase }: StartRecord,
+): ScoredBase | undefined {
+  const { runsUserCode, replacesModel } = getPlanType(plan)
+  if (runsUserCode || getGuarantee(plan)) return undefined
+  return replacesModel ? toScoredBase(scoredBase) : { parameters }
+}
+
+export function toScoredBase(base: StartRecord['scoredBase']): ScoredBase | undefined {
+  return base && 'graphs' in base
+    ? { parameters: base.parameters, graphs: toCompiledGraphs(base.graphs) }
+    : undefined
 }
 
 /** Uses the scheduled learning rate that was fixed when the round opened. */

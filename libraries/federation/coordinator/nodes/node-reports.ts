@@ -13,7 +13,7 @@ import type {
 } from '../../wire/generated/tributary.ts'
 import { reduceEvaluation } from './protected-pods.ts'
 import { getRoundKind } from './round-kinds.ts'
-import { sanitizeForm, validateEvaluation } from './validate-evaluation.ts'
+import { sanitizeComparison, sanitizeForm, validateEvaluation } from './validate-evaluation.ts'
 import { saveConflict, recordZoneDrop } from '../updates/accept-update.ts'
 import { recordRejection } from '../updates/record-rejection.ts'
 import type { Campaign } from '../campaign/campaign.ts'
@@ -91,7 +91,7 @@ export async function recordEvaluation(
     await saveEvaluation(
       round,
       { participant: node, zone: kind.findZone?.(campaign.plan, node) },
-      { ...result, initial, form },
+      { ...result, initial, form, comparison: sanitizeComparison(result.comparison) },
     )
   })
   campaign.changedFor(node)
@@ -103,13 +103,14 @@ async function saveEvaluation(
   sender: Pick<EvaluationRecord, 'participant' | 'zone'>,
   result: EvaluationResult,
 ): Promise<void> {
-  const { samples, metrics, noisedMetric, columns, heldOutChanged, statistics, initial, form } = result
+  const { samples, metrics, noisedMetric, columns, heldOutChanged, statistics, initial, form, comparison } =
+    result
   // A newer release may send unknown values. Drop the affected status details, but keep the evaluation.
   const { data: device } = AcceleratorUse.safeParse(result.device)
   const { data } = DataReport.safeParse(result.data)
   const { data: trainer } = TrainerReport.safeParse(result.trainer)
-  const stored = (statistics ?? initial ?? form) && { initial: initial !== undefined }
-  if (stored) await round.statistics.write(sender.participant, { statistics, initial, form })
+  const stored = (statistics ?? initial ?? form ?? comparison) && { initial: initial !== undefined }
+  if (stored) await round.statistics.write(sender.participant, { statistics, initial, form, comparison })
   const ratios = statistics?.ratios && { ratios: statistics.ratios.values }
   const isBelowFloor = statistics?.withheld === 'TooFewSamples' || undefined
   const details = { columns, heldOutChanged, isBelowFloor, device, data, trainer, stored }

@@ -5,7 +5,12 @@ import { toCompiledGraphs } from '#federation/wire/graphs.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import type { Survey } from '../campaign/survey.ts'
-import { getLocalTraining, describeTraining, getKeptParameters } from '../campaign/training-settings.ts'
+import {
+  findScoredBase,
+  getLocalTraining,
+  describeTraining,
+  getKeptParameters,
+} from '../campaign/training-settings.ts'
 import {
   isAheadOfController,
   findTrainingRound,
@@ -106,6 +111,7 @@ function assignEvaluation(campaign: Campaign, round: Round, start: StartRecord):
     deadlineUnixMs: round.result?.evaluationDeadlineMs ?? 0,
     deltas: round.result?.deltas ?? [],
     ranges: round.result?.ranges,
+    base: findScoredBase(campaign, start),
     ...getKeptParameters(campaign, start),
   }
   return { kind: { $case: 'evaluate', value } }

@@ -4,7 +4,7 @@ import { isActivationHistogram } from '#federation/metrics/statistics/activation
 import { validateStatistics } from '#federation/metrics/validate.ts'
 import type { TrainerSettings } from '#federation/trainer/settings.ts'
 import { isDigest } from '#util/digest.ts'
-import type { EvaluationResult, FormEvaluation } from '../../wire/generated/tributary.ts'
+import type { EvaluationResult, FormEvaluation, NodeComparison } from '../../wire/generated/tributary.ts'
 import { MAX_METRIC, MAX_SAMPLES } from '../updates/bounds.ts'
 
 type Evaluation = Pick<EvaluationResult, 'samples' | 'metrics' | 'columns' | 'statistics' | 'noisedMetric'>
@@ -32,6 +32,14 @@ export function validateEvaluation(
 export function sanitizeForm(form: FormEvaluation): FormEvaluation {
   const failure = form.failure ?? validateForm(form)
   return failure === undefined ? form : { digest: '', failure: failure.slice(0, MAX_FAILURE_LENGTH) }
+}
+
+/** An invalid comparison must not cost the node its evaluation either. The round counts the node as left out. */
+export function sanitizeComparison(comparison: NodeComparison | undefined): NodeComparison | undefined {
+  const { base, result } = comparison ?? {}
+  return base && (validateEvaluation(base) ?? (result && validateEvaluation(result))) === undefined
+    ? comparison
+    : undefined
 }
 
 function validateForm({ digest, float32, quantized, activations }: FormEvaluation): string | undefined {

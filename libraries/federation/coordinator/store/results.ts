@@ -48,6 +48,18 @@ const ScoresRecord = z.object({
   comparable: z.object({ basis: z.string(), count: z.number() }).optional(),
 })
 
+/** See Comparison in the proto. */
+const ComparisonRecord = z.object({
+  nodes: z.number(),
+  samples: z.number(),
+  metrics: Metrics,
+  base: Metrics,
+  baseline: Metrics,
+  wasTrainedOn: z.boolean(),
+  balancedSamples: z.number(),
+  leftOut: Metrics,
+})
+
 /** The combined evaluations of one set of parameters. */
 const SummaryRecord = z.object({
   evaluations: z.number(),
@@ -58,6 +70,7 @@ const SummaryRecord = z.object({
   /** An encoded EvaluationDetails message. */
   details: z.base64().optional(),
   scores: ScoresRecord.optional(),
+  comparison: ComparisonRecord.optional(),
 })
 export type SummaryRecord = z.infer<typeof SummaryRecord>
 

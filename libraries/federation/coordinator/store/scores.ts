@@ -1,5 +1,6 @@
 // What the nodes that only evaluate have reported about one set of parameters. It is stored apart from the
-// participants' evaluations, so that no quorum, metric or check of the participants can count it.
+// participants' evaluations, so that no quorum, metric or check of the participants can count it. The scores of the
+// base version also have the initial evaluations of participants that send no comparison.
 import { join } from 'node:path'
 import * as z from 'zod'
 import { formatVersion } from '#util/files/format-version.ts'
@@ -18,6 +19,8 @@ const ScoreRecord = z.object({
   warnings: z.array(z.string()).optional(),
   /** The node's samples differ from those of its first score. */
   hasChanged: z.boolean().optional(),
+  /** See InitialEvaluation in the proto. */
+  wasTrainedOn: z.boolean().optional(),
   /** `round` is the one that was open at the time, also if the node was scoring the base version. */
   failure: z.object({ reason: z.string(), message: z.string(), round: z.number() }).optional(),
 })

@@ -8,7 +8,7 @@ import { ignoreMissing } from '#util/files/disk-errors.ts'
 import { describeNewerFormat } from '#util/files/format-version.ts'
 import { makeDirectory, removeTree, writeFileDurably } from '#util/files/records.ts'
 
-export type NodeStatistics = Pick<EvaluationResult, 'statistics' | 'initial' | 'form'>
+export type NodeStatistics = Pick<EvaluationResult, 'statistics' | 'initial' | 'form' | 'comparison'>
 
 const FORMAT_VERSION = 1
 
@@ -19,8 +19,17 @@ export class StatisticsFiles {
     this.#directory = join(roundDirectory, 'statistics')
   }
 
-  async write(node: string, { statistics, initial, form }: NodeStatistics): Promise<void> {
-    const message = { round: 0, parametersDigest: '', samples: 0, metrics: {}, statistics, initial, form }
+  async write(node: string, { statistics, initial, form, comparison }: NodeStatistics): Promise<void> {
+    const message = {
+      round: 0,
+      parametersDigest: '',
+      samples: 0,
+      metrics: {},
+      statistics,
+      initial,
+      form,
+      comparison,
+    }
     const bytes = Buffer.concat([Uint8Array.of(FORMAT_VERSION), EvaluationResult.encode(message).finish()])
     await makeDirectory(this.#directory)
     await writeFileDurably(this.#getPath(node), bytes)
@@ -33,8 +42,8 @@ export class StatisticsFiles {
     if (!bytes) return {}
     const [version = 0] = bytes
     if (version > FORMAT_VERSION) throw new Error(`${path}: ${describeNewerFormat(version)}`)
-    const { statistics, initial, form } = EvaluationResult.decode(bytes.subarray(1))
-    return { statistics, initial, form }
+    const { statistics, initial, form, comparison } = EvaluationResult.decode(bytes.subarray(1))
+    return { statistics, initial, form, comparison }
   }
 
   async removeAll(): Promise<void> {

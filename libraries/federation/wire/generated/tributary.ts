@@ -272,12 +272,25 @@ export interface EvaluationResult {
    * Replaces `metrics` under a Rows guarantee with a sampling rate, and `samples` is then 1. The count is that of the
    * protected rows or groups. Both numbers have noise, so they can be negative.
    */
-  noisedMetric?: Ratio | undefined;
+  noisedMetric?:
+    | Ratio
+    | undefined;
+  /** the answer to EvaluateAssignment.base */
+  comparison?: NodeComparison | undefined;
 }
 
 export interface EvaluationResult_MetricsEntry {
   key: string;
   value: number;
+}
+
+/** The base version and the round's model on the same held-out samples of one node. */
+export interface NodeComparison {
+  base:
+    | InitialEvaluation
+    | undefined;
+  /** absent: the enclosing evaluation */
+  result?: InitialEvaluation | undefined;
 }
 
 /** A node's evaluation of the round's quantized form. */
@@ -397,7 +410,11 @@ export interface Statistic {
 export interface InitialEvaluation {
   samples: number;
   metrics: { [key: string]: number };
-  statistics?: Statistics | undefined;
+  statistics?:
+    | Statistics
+    | undefined;
+  /** earlier campaigns trained on many of the samples, which flatters the base version */
+  wasTrainedOn?: boolean | undefined;
 }
 
 export interface InitialEvaluation_MetricsEntry {
@@ -612,7 +629,20 @@ export interface EvaluateAssignment {
     | string
     | undefined;
   /** absent: those in graphs.quantized_form */
-  ranges?: ActivationRanges | undefined;
+  ranges?:
+    | ActivationRanges
+    | undefined;
+  /** asks for EvaluationResult.comparison. Sites and pods of 0.6.0 ignore it */
+  base?: ScoredBase | undefined;
+}
+
+/** The version that a campaign started from. */
+export interface ScoredBase {
+  parameters:
+    | Blob
+    | undefined;
+  /** of the built-in engine; absent: the campaign's graphs */
+  graphs?: CompiledGraphs | undefined;
 }
 
 /** The calibration of a round's quantized form; see Ranges in training/tflite/quantized/requantize.ts. */
@@ -969,6 +999,8 @@ export interface CampaignStart {
   tensors: TensorShape[];
   /** parameter ranges that stay on the nodes */
   localRanges: ValueRange[];
+  /** only if the campaign replaces its model; may arrive after the other fields */
+  scoredBase?: ScoredBase | undefined;
 }
 
 export interface TensorShape {
@@ -2822,9 +2854,47 @@ export interface EvaluationSummary {
   metricError?: number | undefined;
   coverage?: Coverage | undefined;
   scores?: Scores | undefined;
+  comparison?: Comparison | undefined;
 }
 
 export interface EvaluationSummary_MetricsEntry {
+  key: string;
+  value: number;
+}
+
+/** A round's model and the base version on the same held-out samples of the same participants. */
+export interface Comparison {
+  nodes: number;
+  /** 0 under secure aggregation, which hides the counts */
+  samples: number;
+  metrics: { [key: string]: number };
+  base: { [key: string]: number };
+  /** see Baseline */
+  baseline: { [key: string]: number };
+  /** see InitialEvaluation */
+  wasTrainedOn: boolean;
+  /** so many samples of equally frequent classes give as precise a balancedAccuracy */
+  balancedSamples: number;
+  /** number of the other nodes that evaluated the round, by reason */
+  leftOut: { [key: string]: number };
+}
+
+export interface Comparison_MetricsEntry {
+  key: string;
+  value: number;
+}
+
+export interface Comparison_BaseEntry {
+  key: string;
+  value: number;
+}
+
+export interface Comparison_BaselineEntry {
+  key: string;
+  value: number;
+}
+
+export interface Comparison_LeftOutEntry {
   key: string;
   value: number;
 }
@@ -3074,7 +3144,11 @@ export interface RoundState {
     | Coverage
     | undefined;
   /** only for a finished round of a campaign with evaluators */
-  scores?: Scores | undefined;
+  scores?:
+    | Scores
+    | undefined;
+  /** only for a finished round of a campaign that trains without a guarantee */
+  comparison?: Comparison | undefined;
 }
 
 export const RoundState_Phase = {
@@ -3957,6 +4031,7 @@ function createBaseEvaluationResult(): EvaluationResult {
     heldOutChanged: undefined,
     form: undefined,
     noisedMetric: undefined,
+    comparison: undefined,
   };
 }
 
@@ -4000,6 +4075,9 @@ export const EvaluationResult: MessageFns<EvaluationResult> = {
     }
     if (message.noisedMetric !== undefined) {
       Ratio.encode(message.noisedMetric, writer.uint32(98).fork()).join();
+    }
+    if (message.comparison !== undefined) {
+      NodeComparison.encode(message.comparison, writer.uint32(106).fork()).join();
     }
     return writer;
   },
@@ -4124,6 +4202,14 @@ export const EvaluationResult: MessageFns<EvaluationResult> = {
             message.noisedMetric = Ratio.decode(reader, reader.uint32());
             continue;
           }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.comparison = NodeComparison.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4175,6 +4261,9 @@ export const EvaluationResult: MessageFns<EvaluationResult> = {
       : undefined;
     message.noisedMetric = (object.noisedMetric !== undefined && object.noisedMetric !== null)
       ? Ratio.fromPartial(object.noisedMetric)
+      : undefined;
+    message.comparison = (object.comparison !== undefined && object.comparison !== null)
+      ? NodeComparison.fromPartial(object.comparison)
       : undefined;
     return message;
   },
@@ -4243,6 +4332,77 @@ export const EvaluationResult_MetricsEntry: MessageFns<EvaluationResult_MetricsE
     const message = createBaseEvaluationResult_MetricsEntry();
     message.key = object.key ?? "";
     message.value = object.value ?? 0;
+    return message;
+  },
+};
+
+function createBaseNodeComparison(): NodeComparison {
+  return { base: undefined, result: undefined };
+}
+
+export const NodeComparison: MessageFns<NodeComparison> = {
+  encode(message: NodeComparison, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.base !== undefined) {
+      InitialEvaluation.encode(message.base, writer.uint32(10).fork()).join();
+    }
+    if (message.result !== undefined) {
+      InitialEvaluation.encode(message.result, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NodeComparison {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNodeComparison();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.base = InitialEvaluation.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.result = InitialEvaluation.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<NodeComparison>): NodeComparison {
+    return NodeComparison.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<NodeComparison>): NodeComparison {
+    const message = createBaseNodeComparison();
+    message.base = (object.base !== undefined && object.base !== null)
+      ? InitialEvaluation.fromPartial(object.base)
+      : undefined;
+    message.result = (object.result !== undefined && object.result !== null)
+      ? InitialEvaluation.fromPartial(object.result)
+      : undefined;
     return message;
   },
 };
@@ -5430,7 +5590,7 @@ export const Statistic: MessageFns<Statistic> = {
 };
 
 function createBaseInitialEvaluation(): InitialEvaluation {
-  return { samples: 0, metrics: {}, statistics: undefined };
+  return { samples: 0, metrics: {}, statistics: undefined, wasTrainedOn: undefined };
 }
 
 export const InitialEvaluation: MessageFns<InitialEvaluation> = {
@@ -5443,6 +5603,9 @@ export const InitialEvaluation: MessageFns<InitialEvaluation> = {
     });
     if (message.statistics !== undefined) {
       Statistics.encode(message.statistics, writer.uint32(26).fork()).join();
+    }
+    if (message.wasTrainedOn !== undefined) {
+      writer.uint32(32).bool(message.wasTrainedOn);
     }
     return writer;
   },
@@ -5487,6 +5650,14 @@ export const InitialEvaluation: MessageFns<InitialEvaluation> = {
             message.statistics = Statistics.decode(reader, reader.uint32());
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.wasTrainedOn = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5517,6 +5688,7 @@ export const InitialEvaluation: MessageFns<InitialEvaluation> = {
     message.statistics = (object.statistics !== undefined && object.statistics !== null)
       ? Statistics.fromPartial(object.statistics)
       : undefined;
+    message.wasTrainedOn = object.wasTrainedOn ?? undefined;
     return message;
   },
 };
@@ -7206,6 +7378,7 @@ function createBaseEvaluateAssignment(): EvaluateAssignment {
     deltas: [],
     keptParameters: undefined,
     ranges: undefined,
+    base: undefined,
   };
 }
 
@@ -7234,6 +7407,9 @@ export const EvaluateAssignment: MessageFns<EvaluateAssignment> = {
     }
     if (message.ranges !== undefined) {
       ActivationRanges.encode(message.ranges, writer.uint32(66).fork()).join();
+    }
+    if (message.base !== undefined) {
+      ScoredBase.encode(message.base, writer.uint32(74).fork()).join();
     }
     return writer;
   },
@@ -7315,6 +7491,14 @@ export const EvaluateAssignment: MessageFns<EvaluateAssignment> = {
             message.ranges = ActivationRanges.decode(reader, reader.uint32());
             continue;
           }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.base = ScoredBase.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7347,6 +7531,80 @@ export const EvaluateAssignment: MessageFns<EvaluateAssignment> = {
     message.keptParameters = object.keptParameters ?? undefined;
     message.ranges = (object.ranges !== undefined && object.ranges !== null)
       ? ActivationRanges.fromPartial(object.ranges)
+      : undefined;
+    message.base = (object.base !== undefined && object.base !== null)
+      ? ScoredBase.fromPartial(object.base)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseScoredBase(): ScoredBase {
+  return { parameters: undefined, graphs: undefined };
+}
+
+export const ScoredBase: MessageFns<ScoredBase> = {
+  encode(message: ScoredBase, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.parameters !== undefined) {
+      Blob.encode(message.parameters, writer.uint32(10).fork()).join();
+    }
+    if (message.graphs !== undefined) {
+      CompiledGraphs.encode(message.graphs, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ScoredBase {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseScoredBase();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.parameters = Blob.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.graphs = CompiledGraphs.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ScoredBase>): ScoredBase {
+    return ScoredBase.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ScoredBase>): ScoredBase {
+    const message = createBaseScoredBase();
+    message.parameters = (object.parameters !== undefined && object.parameters !== null)
+      ? Blob.fromPartial(object.parameters)
+      : undefined;
+    message.graphs = (object.graphs !== undefined && object.graphs !== null)
+      ? CompiledGraphs.fromPartial(object.graphs)
       : undefined;
     return message;
   },
@@ -10214,6 +10472,7 @@ function createBaseCampaignStart(): CampaignStart {
     trainableCount: 0,
     tensors: [],
     localRanges: [],
+    scoredBase: undefined,
   };
 }
 
@@ -10239,6 +10498,9 @@ export const CampaignStart: MessageFns<CampaignStart> = {
     }
     for (const v of message.localRanges) {
       ValueRange.encode(v!, writer.uint32(58).fork()).join();
+    }
+    if (message.scoredBase !== undefined) {
+      ScoredBase.encode(message.scoredBase, writer.uint32(66).fork()).join();
     }
     return writer;
   },
@@ -10312,6 +10574,14 @@ export const CampaignStart: MessageFns<CampaignStart> = {
             message.localRanges.push(ValueRange.decode(reader, reader.uint32()));
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.scoredBase = ScoredBase.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -10340,6 +10610,9 @@ export const CampaignStart: MessageFns<CampaignStart> = {
     message.trainableCount = object.trainableCount ?? 0;
     message.tensors = object.tensors?.map((e) => TensorShape.fromPartial(e)) || [];
     message.localRanges = object.localRanges?.map((e) => ValueRange.fromPartial(e)) || [];
+    message.scoredBase = (object.scoredBase !== undefined && object.scoredBase !== null)
+      ? ScoredBase.fromPartial(object.scoredBase)
+      : undefined;
     return message;
   },
 };
@@ -24325,6 +24598,7 @@ function createBaseEvaluationSummary(): EvaluationSummary {
     metricError: undefined,
     coverage: undefined,
     scores: undefined,
+    comparison: undefined,
   };
 }
 
@@ -24350,6 +24624,9 @@ export const EvaluationSummary: MessageFns<EvaluationSummary> = {
     }
     if (message.scores !== undefined) {
       Scores.encode(message.scores, writer.uint32(58).fork()).join();
+    }
+    if (message.comparison !== undefined) {
+      Comparison.encode(message.comparison, writer.uint32(66).fork()).join();
     }
     return writer;
   },
@@ -24426,6 +24703,14 @@ export const EvaluationSummary: MessageFns<EvaluationSummary> = {
             message.scores = Scores.decode(reader, reader.uint32());
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.comparison = Comparison.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -24463,6 +24748,9 @@ export const EvaluationSummary: MessageFns<EvaluationSummary> = {
       : undefined;
     message.scores = (object.scores !== undefined && object.scores !== null)
       ? Scores.fromPartial(object.scores)
+      : undefined;
+    message.comparison = (object.comparison !== undefined && object.comparison !== null)
+      ? Comparison.fromPartial(object.comparison)
       : undefined;
     return message;
   },
@@ -24529,6 +24817,466 @@ export const EvaluationSummary_MetricsEntry: MessageFns<EvaluationSummary_Metric
   },
   fromPartial(object: DeepPartial<EvaluationSummary_MetricsEntry>): EvaluationSummary_MetricsEntry {
     const message = createBaseEvaluationSummary_MetricsEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? 0;
+    return message;
+  },
+};
+
+function createBaseComparison(): Comparison {
+  return {
+    nodes: 0,
+    samples: 0,
+    metrics: {},
+    base: {},
+    baseline: {},
+    wasTrainedOn: false,
+    balancedSamples: 0,
+    leftOut: {},
+  };
+}
+
+export const Comparison: MessageFns<Comparison> = {
+  encode(message: Comparison, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.nodes !== 0) {
+      writer.uint32(8).uint32(message.nodes);
+    }
+    if (message.samples !== 0) {
+      writer.uint32(16).uint64(message.samples);
+    }
+    globalThis.Object.entries(message.metrics).forEach(([key, value]: [string, number]) => {
+      Comparison_MetricsEntry.encode({ key: key as any, value }, writer.uint32(26).fork()).join();
+    });
+    globalThis.Object.entries(message.base).forEach(([key, value]: [string, number]) => {
+      Comparison_BaseEntry.encode({ key: key as any, value }, writer.uint32(34).fork()).join();
+    });
+    globalThis.Object.entries(message.baseline).forEach(([key, value]: [string, number]) => {
+      Comparison_BaselineEntry.encode({ key: key as any, value }, writer.uint32(42).fork()).join();
+    });
+    if (message.wasTrainedOn !== false) {
+      writer.uint32(48).bool(message.wasTrainedOn);
+    }
+    if (message.balancedSamples !== 0) {
+      writer.uint32(57).double(message.balancedSamples);
+    }
+    globalThis.Object.entries(message.leftOut).forEach(([key, value]: [string, number]) => {
+      Comparison_LeftOutEntry.encode({ key: key as any, value }, writer.uint32(66).fork()).join();
+    });
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Comparison {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseComparison();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.nodes = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.samples = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            const entry3 = Comparison_MetricsEntry.decode(reader, reader.uint32());
+            if (entry3.value !== undefined) {
+              message.metrics[entry3.key] = entry3.value;
+            }
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            const entry4 = Comparison_BaseEntry.decode(reader, reader.uint32());
+            if (entry4.value !== undefined) {
+              message.base[entry4.key] = entry4.value;
+            }
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            const entry5 = Comparison_BaselineEntry.decode(reader, reader.uint32());
+            if (entry5.value !== undefined) {
+              message.baseline[entry5.key] = entry5.value;
+            }
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.wasTrainedOn = reader.bool();
+            continue;
+          }
+          case 7: {
+            if (tag !== 57) {
+              break;
+            }
+
+            message.balancedSamples = reader.double();
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            const entry8 = Comparison_LeftOutEntry.decode(reader, reader.uint32());
+            if (entry8.value !== undefined) {
+              message.leftOut[entry8.key] = entry8.value;
+            }
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Comparison>): Comparison {
+    return Comparison.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Comparison>): Comparison {
+    const message = createBaseComparison();
+    message.nodes = object.nodes ?? 0;
+    message.samples = object.samples ?? 0;
+    message.metrics = (globalThis.Object.entries(object.metrics ?? {}) as [string, number][]).reduce(
+      (acc: { [key: string]: number }, [key, value]: [string, number]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.Number(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    message.base = (globalThis.Object.entries(object.base ?? {}) as [string, number][]).reduce(
+      (acc: { [key: string]: number }, [key, value]: [string, number]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.Number(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    message.baseline = (globalThis.Object.entries(object.baseline ?? {}) as [string, number][]).reduce(
+      (acc: { [key: string]: number }, [key, value]: [string, number]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.Number(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    message.wasTrainedOn = object.wasTrainedOn ?? false;
+    message.balancedSamples = object.balancedSamples ?? 0;
+    message.leftOut = (globalThis.Object.entries(object.leftOut ?? {}) as [string, number][]).reduce(
+      (acc: { [key: string]: number }, [key, value]: [string, number]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.Number(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    return message;
+  },
+};
+
+function createBaseComparison_MetricsEntry(): Comparison_MetricsEntry {
+  return { key: "", value: 0 };
+}
+
+export const Comparison_MetricsEntry: MessageFns<Comparison_MetricsEntry> = {
+  encode(message: Comparison_MetricsEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== 0) {
+      writer.uint32(17).double(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Comparison_MetricsEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseComparison_MetricsEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.value = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Comparison_MetricsEntry>): Comparison_MetricsEntry {
+    return Comparison_MetricsEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Comparison_MetricsEntry>): Comparison_MetricsEntry {
+    const message = createBaseComparison_MetricsEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? 0;
+    return message;
+  },
+};
+
+function createBaseComparison_BaseEntry(): Comparison_BaseEntry {
+  return { key: "", value: 0 };
+}
+
+export const Comparison_BaseEntry: MessageFns<Comparison_BaseEntry> = {
+  encode(message: Comparison_BaseEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== 0) {
+      writer.uint32(17).double(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Comparison_BaseEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseComparison_BaseEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.value = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Comparison_BaseEntry>): Comparison_BaseEntry {
+    return Comparison_BaseEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Comparison_BaseEntry>): Comparison_BaseEntry {
+    const message = createBaseComparison_BaseEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? 0;
+    return message;
+  },
+};
+
+function createBaseComparison_BaselineEntry(): Comparison_BaselineEntry {
+  return { key: "", value: 0 };
+}
+
+export const Comparison_BaselineEntry: MessageFns<Comparison_BaselineEntry> = {
+  encode(message: Comparison_BaselineEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== 0) {
+      writer.uint32(17).double(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Comparison_BaselineEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseComparison_BaselineEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.value = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Comparison_BaselineEntry>): Comparison_BaselineEntry {
+    return Comparison_BaselineEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Comparison_BaselineEntry>): Comparison_BaselineEntry {
+    const message = createBaseComparison_BaselineEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? 0;
+    return message;
+  },
+};
+
+function createBaseComparison_LeftOutEntry(): Comparison_LeftOutEntry {
+  return { key: "", value: 0 };
+}
+
+export const Comparison_LeftOutEntry: MessageFns<Comparison_LeftOutEntry> = {
+  encode(message: Comparison_LeftOutEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== 0) {
+      writer.uint32(16).uint32(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Comparison_LeftOutEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseComparison_LeftOutEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.value = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Comparison_LeftOutEntry>): Comparison_LeftOutEntry {
+    return Comparison_LeftOutEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Comparison_LeftOutEntry>): Comparison_LeftOutEntry {
+    const message = createBaseComparison_LeftOutEntry();
     message.key = object.key ?? "";
     message.value = object.value ?? 0;
     return message;
@@ -26432,6 +27180,7 @@ function createBaseRoundState(): RoundState {
     trainer: undefined,
     coverage: undefined,
     scores: undefined,
+    comparison: undefined,
   };
 }
 
@@ -26526,6 +27275,9 @@ export const RoundState: MessageFns<RoundState> = {
     }
     if (message.scores !== undefined) {
       Scores.encode(message.scores, writer.uint32(338).fork()).join();
+    }
+    if (message.comparison !== undefined) {
+      Comparison.encode(message.comparison, writer.uint32(346).fork()).join();
     }
     return writer;
   },
@@ -26786,6 +27538,14 @@ export const RoundState: MessageFns<RoundState> = {
             message.scores = Scores.decode(reader, reader.uint32());
             continue;
           }
+          case 43: {
+            if (tag !== 346) {
+              break;
+            }
+
+            message.comparison = Comparison.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -26856,6 +27616,9 @@ export const RoundState: MessageFns<RoundState> = {
       : undefined;
     message.scores = (object.scores !== undefined && object.scores !== null)
       ? Scores.fromPartial(object.scores)
+      : undefined;
+    message.comparison = (object.comparison !== undefined && object.comparison !== null)
+      ? Comparison.fromPartial(object.comparison)
       : undefined;
     return message;
   },
