@@ -31,6 +31,8 @@ const MAX_SHIFT_BY_CODES = 0.5
  * others. A constant needs less, because a column that varies elsewhere is then stuck.
  */
 const MAX_SIZE = { varying: 100, constant: 5 }
+/** In binary exponents. Without a gap below it, a node is only the widest of a diverse fleet. */
+const MIN_GAP = 3
 /** The status names no more nodes. */
 const MAX_NAMES = 50
 
@@ -72,10 +74,11 @@ const countNodes = (groups: readonly Group[], kind: Group['kind']): number =>
 
 /** Tries the lowest limit for the deviation first, so that a large code does not hide a smaller one. */
 function findAbsurd(groups: readonly Group[]): Group[] {
-  if (groups.length < 2) return []
   const constant = groups.filter(({ kind }) => kind === 'constant')
   const varying = groups.filter(({ kind }) => kind !== 'constant')
-  for (const limit of new Set(varying.map(({ exponent }) => exponent).sort((a, b) => a - b))) {
+  const exponents = varying.map(({ exponent }) => exponent).sort((a, b) => a - b)
+  const end = constant.length > 0 ? Infinity : -Infinity
+  for (const limit of exponents.filter((each, at) => (exponents[at + 1] ?? end) - each >= MIN_GAP)) {
     const narrow = varying.filter(({ exponent }) => exponent <= limit)
     const usual = getSpread(pool(narrow))
     const stuck = constant.filter(({ sums }) => isStuck(getSpread(sums), usual))
