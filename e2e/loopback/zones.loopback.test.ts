@@ -103,6 +103,18 @@ describe('a campaign in zones', () => {
     expect(sent).toBe((await all.east.cachedBytes()) + (await all.west.cachedBytes()))
   })
 
+  it('leaves out a member with other columns after the first round', async () => {
+    const editCsv = (csv: string, node: string): string => (node === B ? `other_${csv}` : csv)
+    const all = await startZoned(undefined, { ...SETTINGS, editCsv })
+    await startPods(all)
+    const { campaign } = all.zones
+    expect(await campaign.finishRound(1)).toMatchObject({ mixedRound: 1, failureReason: '' })
+    await campaign.apply(campaign.buildPlan(2))
+    await expect
+      .poll(async () => (await campaign.state()).participants, { timeout: 30_000 })
+      .toContainEqual(expect.objectContaining({ node: B, failureReason: 'DatasetMismatch' }))
+  })
+
   it('clips updates and caps weights as a flat campaign does', async () => {
     const protection = { clipping: { type: 'Adaptive', initialNorm: 0.01 }, maxSamples: 25 } as const
     const settings = { ...SETTINGS, transfer: { protection } }

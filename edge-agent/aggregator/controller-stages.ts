@@ -71,7 +71,7 @@ export class ControllerStages implements Stages {
 
   async #start(campaign: Campaign, { start }: TierPlan): Promise<boolean> {
     const hasAll = campaign.start && (campaign.start.scoredBase ?? !start?.scoredBase)
-    if (!start || hasAll) return false
+    if (!start || (hasAll && campaign.start.checks?.columns === start.checks?.columns)) return false
     await campaign.saveStart(toStartRecord(start, getPlanType(campaign.plan).hasGraphs))
     return true
   }

@@ -29,6 +29,7 @@ export function toStartRecord(start: CampaignStart, hasGraphs = true): StartReco
     trainableCount: start.trainableCount,
     tensors: start.tensors.map(({ dimensions, trainable }) => ({ shape: dimensions, trainable })),
     localRanges: start.localRanges.map(({ start: first, end }) => ({ start: first, end })),
+    ...(start.checks && { checks: start.checks }),
     ...(start.scoredBase && {
       scoredBase: {
         graphs: toGraphsRecord(start.scoredBase.graphs, true),

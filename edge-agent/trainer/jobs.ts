@@ -5,7 +5,13 @@ import type { EvaluationSettings } from '#federation/metrics/settings.ts'
 import type { RowsGuarantee } from '#federation/privacy/settings.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 import type { UpdateMetrics } from '#federation/trainer/report.ts'
-import type { FormEvaluation, Ratio, HoldoutSplit, Statistics } from '#federation/wire/generated/tributary.ts'
+import type {
+  DataChecks,
+  FormEvaluation,
+  Ratio,
+  HoldoutSplit,
+  Statistics,
+} from '#federation/wire/generated/tributary.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import type { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 
@@ -44,6 +50,7 @@ export interface DataJob {
   readonly campaignSeed: number
   /** See SplitOptions. */
   readonly retrains?: boolean | undefined
+  readonly checks?: DataChecks | undefined
 }
 
 /** The parts of an assignment that only a container trainer needs. */

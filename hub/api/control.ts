@@ -46,6 +46,7 @@ import type { ReviewedIdentity } from '#federation/coordinator/server/identity.t
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Campaigns } from '../campaigns/campaigns.ts'
 import { buildCampaignState } from '../campaigns/campaign-state.ts'
+import { rejectMixedRound } from '../campaigns/data-checks.ts'
 import { buildPublication } from '../campaigns/results/publication.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { SiteRegistry } from '../sites/registry.ts'
@@ -191,6 +192,7 @@ async function publishRound(
 ): Promise<VersionRecord> {
   const published = models.get(request.modelUid)?.findNewestVersion(request.campaign)
   const campaign = requireCampaign(campaigns, request)
+  await rejectMixedRound(campaign, request.round)
   const publication = buildPublication(campaign, request.round, published)
   try {
     const version = await models.publish(request.modelUid, publication)

@@ -176,6 +176,7 @@ const campaign = apply<CampaignState>({
   heldOutChangedIn: isPublic,
   // It follows from the reasons of the nodes' failures.
   divergence: optional(apply<Divergence>({ sinceRound: isPublic, lastFinite: optional(summary) })),
+  mixedRound: isPublic,
   outliers: withheld,
   statistics: withheld,
   warnings: isPublic,

@@ -28,6 +28,7 @@ import { getHubType, getCompileSettings } from '../campaign-types/index.ts'
 import type { MergeStepContext } from '../campaign-types/hub-type.ts'
 import { limitWarnings } from './compile-warnings.ts'
 import { trackMembers } from './results/members.ts'
+import { prependOutliers } from './results/outliers.ts'
 import { listSurveyOutliers, addRoundOutliers } from './results/round-outliers.ts'
 import { dropFinalStatistics, dropStatistics } from './results/summarize-round.ts'
 import { getRoundLog } from './round-log/round-log.ts'
@@ -44,6 +45,7 @@ import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { dropMergedBytes } from '#federation/coordinator/merging/cleanup.ts'
 import type { Stages } from '#federation/coordinator/campaign/stages.ts'
 import { awaitsSurvey, type BaseVersion, beginTraining, validateSurvey } from './survey-phase.ts'
+import { mixesColumns, planDataChecks, settleColumns } from './data-checks.ts'
 import { putGraphs } from './put-graphs.ts'
 import { compareWithBase } from './results/compare-with-base.ts'
 import { summarizeScores } from './results/summarize-scores.ts'
@@ -135,6 +137,7 @@ export class HubStages implements Stages {
           localRanges: [...(compiled.localRanges ?? [])],
           ...(compiled.model && { model: await blobs.put(compiled.model) }),
           ...(survey && { survey, outliers: listSurveyOutliers(campaign, base, keepsScales) }),
+          checks: planDataChecks(campaign, base),
           ...limitWarnings(campaign, base, compiled),
           ...(compiled.podBytes !== undefined && { podBytes: Math.ceil(compiled.podBytes) }),
         }
@@ -181,12 +184,16 @@ export class HubStages implements Stages {
 
   async close(campaign: Campaign, round: Round, closedMs: number): Promise<void> {
     const sent = campaign.sent.read()
-    const outliers = addRoundOutliers(campaign, round)
+    const outliers = prependOutliers(await settleColumns(campaign, round), addRoundOutliers(campaign, round))
     const summaries = await getHubType(campaign.plan).summarize(campaign, round, this.#context.createNoiseKey)
     const scores = await summarizeScores(campaign, round, summaries.participation)
     const comparison = await compareWithBase(campaign, round)
     const summary = { ...summaries.summary, ...(scores && { scores }), ...(comparison && { comparison }) }
-    const results = { ...summaries, summary, outliers, ...trackMembers(campaign, round) }
+    const mixed = mixesColumns(campaign, round.number) && {
+      summary: { evaluations: summary.evaluations, metrics: {} },
+      noMetrics: 'some nodes had other columns, so its results do not count',
+    }
+    const results = { ...summaries, summary, ...mixed, outliers, ...trackMembers(campaign, round) }
     await round.save('closed', { closedMs, results, sent })
     campaign.sent.subtract(sent)
     await getRoundLog(campaign, this.#context.logger).update()

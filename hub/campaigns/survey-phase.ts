@@ -5,7 +5,7 @@ import { computeClassWeights } from '#training/compiler/class-weights.ts'
 import { listSurveyedColumns, needsLabelSurvey } from '#training/data/learned-scales.ts'
 import { parseTraining } from '#federation/coordinator/plan/plan.ts'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
-import type { CampaignFailureRecord } from '#federation/coordinator/store/records.ts'
+import type { CampaignFailureRecord, DataChecks } from '#federation/coordinator/store/records.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { pickSumLength } from '#federation/coordinator/campaign/codec.ts'
 import { getOfflineMs } from '#federation/coordinator/campaign/offline-nodes.ts'
@@ -19,6 +19,7 @@ export interface BaseVersion extends BlobReference {
   readonly unlearnt?: string | undefined
   /** The EdgeModel's data description. */
   readonly data?: string | undefined
+  readonly checks?: DataChecks | undefined
   /** The EdgeModel's settings. Set only if the version descends from a quantized source. */
   readonly quantization?: QuantizationPlan | undefined
 }

@@ -12,7 +12,7 @@ import type { Model } from './stored-model.ts'
 import { getHighestVersion } from '../recovery/lost-versions.ts'
 
 type Origin = Pick<VersionRecord, 'metrics' | 'coverage' | 'participants' | 'samples' | 'rounding'> &
-  Pick<VersionRecord, 'origin' | 'parameterCount' | 'warning' | 'privacy'> & {
+  Pick<VersionRecord, 'origin' | 'parameterCount' | 'warning' | 'privacy' | 'checks'> & {
     readonly campaign: string
     readonly round: number
     readonly parent: string
@@ -50,7 +50,7 @@ export async function addVersion(
   // Skip numbers that an earlier EdgeModel left in skipVersions. A version with such a number is unrecoverable.
   while (model.known.reported.skipVersions.includes(version)) version += 1
   const createdMs = nextSigningTime(model, context.clock.now())
-  const { origin, parameterCount, warning, training } = details
+  const { origin, parameterCount, warning, training, checks } = details
   const privacy = training ? composePrivacy(model, { ...training, version }) : details.privacy
   const imports = limitImports(listImports(model), MAX_IMPORTS.manifest)
   const lineage = { origin, parameterCount, warning, imports, ...(privacy && { privacy }) }
@@ -60,7 +60,7 @@ export async function addVersion(
   const format = await detectFormat(context.blobs.path(file.digest))
   const described = { version, ...file, ...format, parentDigest, ...metadata }
   const manifest = await putManifest(context, model.identity, described)
-  const record = { ...described, manifest, ...(rounding && { rounding }) }
+  const record = { ...described, manifest, ...(rounding && { rounding }), ...(checks && { checks }) }
   await model.addVersion(record)
   return record
 }

@@ -324,7 +324,7 @@ export class Models {
 }
 
 function toBaseVersion(
-  { version, digest, size, campaign, quantization }: VersionRecord,
+  { version, digest, size, campaign, quantization, checks }: VersionRecord,
   plan: CheckedModelPlan,
 ): BaseVersion {
   // Only a campaign on an imported file computes column scales, and it keeps those that the file already has.
@@ -335,6 +335,7 @@ function toBaseVersion(
     size,
     unlearnt,
     data: plan.data,
+    checks,
     ...(quantization && { quantization: plan.quantization ?? {} }),
   }
 }

@@ -16,7 +16,7 @@ import type { Deletions } from '../recovery/deletions.ts'
 
 export interface Publication
   extends
-    Pick<VersionRecord, 'rounding' | 'coverage'>,
+    Pick<VersionRecord, 'rounding' | 'coverage' | 'checks'>,
     Pick<PublishParts, 'type' | 'formResults' | 'classWeights'> {
   readonly campaign: string
   readonly round: number

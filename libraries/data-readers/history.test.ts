@@ -23,3 +23,9 @@ it('never scores a delayed label that was trained on, and gives a restart the sa
     expect(applyHistory(history, split, samples).heldOut.join()).toBe(heldOut.join())
   }
 })
+
+it('does not bring back the samples that a drawn split has skipped', () => {
+  const samples = { count: 5, getHashes: () => Float64Array.of(11, 22, 33, 44, 55), isDrawn: true }
+  const split = { training: Uint32Array.of(0, 4), heldOut: Uint32Array.of(1) }
+  expect(applyHistory(NO_HISTORY, split, samples)).toEqual(split)
+})

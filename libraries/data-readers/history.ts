@@ -40,8 +40,13 @@ export function applyHistory(history: History, split: SplitIndices, samples: Sam
   if (samples.isDrawn) {
     const drawn = states.slice()
     for (const sample of split.heldOut) drawn[sample] ||= HELD_OUT
-    const training = listIndices(samples.count, (sample) => drawn[sample] !== HELD_OUT)
-    const heldOut = listIndices(samples.count, (sample) => drawn[sample] === HELD_OUT)
+    // The split may have skipped samples.
+    const used = new Uint32Array(split.training.length + split.heldOut.length)
+    used.set(split.training)
+    used.set(split.heldOut, split.training.length)
+    used.sort()
+    const training = used.filter((sample) => drawn[sample] !== HELD_OUT)
+    const heldOut = used.filter((sample) => drawn[sample] === HELD_OUT)
     if (training.length > 0) return { training, heldOut }
   }
   return { training: split.training, heldOut: split.heldOut.filter((sample) => states[sample] !== TRAINED) }

@@ -1,7 +1,7 @@
 // The interface between a campaign and a data set of any kind: a table, a folder of files, or a camera's frames.
 import type { People } from '#federation/statistics/people.ts'
 import type { Summary } from '#federation/survey/summary.ts'
-import type { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
+import type { HoldoutSplit, ValueLimit } from '#federation/wire/generated/tributary.ts'
 import type { Skipped } from '#federation/wire/reports/skipped.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import type { TrainingManifest } from '#training/index.ts'
@@ -26,6 +26,8 @@ export interface SplitOptions extends RowsSettings {
   readonly border?: number | undefined
   /** Makes a Tail split use the blocks of block-split.ts. Never set under a Rows guarantee. */
   readonly retrains?: boolean | undefined
+  /** A table leaves out the samples that exceed them. */
+  readonly limits?: readonly ValueLimit[] | undefined
 }
 
 /** Two disjoint lists of sample indices. */

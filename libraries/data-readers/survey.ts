@@ -21,16 +21,13 @@ export function summarizeTable(
   request: SurveyRequest,
 ): Summary {
   const { featureSizes, window, classes } = table
-  const owners = featureSizes?.flatMap((size, column) => new Array<number>(size).fill(column))
-  const ownerOf = (place: number): number => owners?.[place] ?? place
-  const columnOf = (value: number): number =>
-    ownerOf(getColumnIndex(value, owners?.length ?? request.columns, window))
+  const columnOf = createColumnFinder(table, request.columns)
   const width = table.featureColumns.length
   const source = {
     values: table.features,
     width: width / (window?.rows ?? 1),
     ...listRows(table, samples),
-    columnOf: ownerOf,
+    columnOf: createColumnFinder({ featureSizes }, request.columns),
     origins: table.featureRows,
   }
   const read = createInputReader(table)
@@ -41,8 +38,29 @@ export function summarizeTable(
   const people = table.people && pickRows(table.people, table.rows, samples)
   return summarize(
     { x, y, labelRows, readingRows, people, count: samples.length },
-    { classes, ...request, columnOf, countsSamples: owners !== undefined, steps: table.labelShape?.[0] },
+    {
+      classes,
+      ...request,
+      columnOf,
+      countsSamples: featureSizes !== undefined,
+      steps: table.labelShape?.[0],
+    },
   )
+}
+
+/** Returns a function that maps a value's index within a sample to its column in the survey. */
+export function createColumnFinder(
+  {
+    featureSizes,
+    window,
+  }: { readonly [Field in 'featureSizes' | 'window']?: FeatureTable[Field] | undefined },
+  columns: number,
+): (value: number) => number {
+  const owners = featureSizes?.flatMap((size, column) => new Array<number>(size).fill(column))
+  return (value) => {
+    const place = getColumnIndex(value, owners?.length ?? columns, window)
+    return owners?.[place] ?? place
+  }
 }
 
 /** Returns each row of the samples once, and counts the windows that contain it. */

@@ -18,6 +18,7 @@ import type { Division, LabeledSource, SampleSet, SplitIndices, SplitOptions } f
 import { countHeldOut, isShuffled, notClassesError, type Split, splitIndices } from './split.ts'
 import { summarizeTable } from './survey.ts'
 import { withReport } from './table/report.ts'
+import { applyLimits } from './value-limits.ts'
 import { areWindows, extendToLabels } from './windows/time-split.ts'
 import { noteLateLabels } from './windows/delayed-labels.ts'
 
@@ -33,9 +34,11 @@ export function toSampleSet(read: Dataset | SampleSet): SampleSet {
     extent: read.extent,
     divide(manifest, split) {
       data = fitToModel(data, manifest)
-      const { notes, ...division } = divideTable(data, manifest, split)
+      const { notes, ...whole } = divideTable(data, manifest, split)
+      const division = applyLimits(data, whole, split.limits)
       data = withReport(withReport(data, { notes }), division.report ?? {})
-      unused = division.report?.skipped.betweenBlocks ?? 0
+      const { betweenBlocks = 0, absurdValue = 0 } = division.report?.skipped ?? {}
+      unused = betweenBlocks + absurdValue
       return division
     },
     summarize(split, request) {

@@ -10,6 +10,7 @@ import { parseStrategy } from '#federation/coordinator/plan/plan.ts'
 import { getStatisticsRequest } from '#federation/coordinator/plan/task.ts'
 import { digestValue } from '#federation/sites/documents.ts'
 import { blobFile } from '#federation/wire/blob-files.ts'
+import type { LocalTraining } from '#federation/wire/generated/tributary.ts'
 import { listGraphBlobs, toCompiledGraphs } from '#federation/wire/graphs.ts'
 import { TrainingFailure, requireField } from '#federation/wire/training-failures.ts'
 import { getFileSize } from '#util/files/records.ts'
@@ -72,7 +73,19 @@ async function admit(
     if ((await getFileSize(target)) !== blob.size) await copyFile(blobFile(dir, blob), target)
   }
   // The site has not compiled or approved what `base` names.
-  return { ...work, value: { ...work.value, graphs: toCompiledGraphs(own), base: undefined } } as GraphWork
+  const value = { ...work.value, graphs: toCompiledGraphs(own), base: undefined }
+  return {
+    ...work,
+    value: { ...value, training: training && restrictChecks(training, proposal) },
+  } as GraphWork
+}
+
+/** With limits, the hub could choose which rows count. With a digest, it could guess names that the site withholds. */
+export function restrictChecks(
+  { checks, ...training }: LocalTraining,
+  { sendsColumns }: Pick<Proposal, 'sendsColumns'>,
+): LocalTraining {
+  return { ...training, ...(checks && sendsColumns && { checks: { ...checks, limits: [] } }) }
 }
 
 const isBase = (work: Work): boolean => work.value.round === 0

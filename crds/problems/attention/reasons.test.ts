@@ -37,6 +37,7 @@ const CAMPAIGN: Texts = {
   DeadlineExceeded: 'activeDeadlineSeconds has passed',
   RetryingRound: 'too few updates arrived in time; repeats the round',
   QuorumNotReached: 'too few updates arrived in time',
+  MixedColumns: "the nodes' columns differ",
   BaseReplaced: 'an import replaced its base version',
   MergeDiverged: 'the merged model is NaN or infinite',
   SumOverflow: 'sum overflow',

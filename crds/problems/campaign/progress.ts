@@ -92,6 +92,15 @@ export const PROGRESS = {
       LIST_VERSIONS,
     ),
   },
+  MixedColumns: {
+    conditions: { Failed: 'Warning' },
+    brief: "the nodes' columns differ",
+    advice: critical(
+      "The EdgeModel names no inputs, and the nodes' files have different columns or another order, so the result is not published.",
+      'Give all files the same columns in the same order, or create another EdgeModel that lists them in spec.inputs.',
+      DESCRIBE_CAMPAIGN,
+    ),
+  },
   MergeDiverged: {
     brief: 'the merged model is NaN or infinite',
     conditions: { Failed: 'Warning' },

@@ -76,6 +76,7 @@ export interface CampaignSettings {
   readonly lateUpdates?: LateUpdates
   /** JSON of the settings of trees, which then replace the network. */
   readonly trees?: string
+  readonly editCsv?: (csv: string, node: string) => string
   /** Replaces the pods' engine. */
   readonly createEngine?: (options: TrainOptions) => Promise<Trainer<ModelFiles>>
 }
@@ -181,7 +182,8 @@ export class LocalCampaign {
     parent: HubEndpoint = this.endpoint(podToken(node)),
   ): Promise<string> {
     const path = join(this.folder, `${node}.csv`)
-    await writeFile(path, toCsv(generateRows(node)))
+    const csv = toCsv(generateRows(node))
+    await writeFile(path, this.settings.editCsv?.(csv, node) ?? csv)
     const options: TrainOptions = {
       hub: parent,
       campaign: CAMPAIGN,

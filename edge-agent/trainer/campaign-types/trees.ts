@@ -5,7 +5,7 @@ import type { Summary } from '#federation/survey/summary.ts'
 import { BinnedRows } from '#federation/trees/binned-rows.ts'
 import { readTreeDescriptor, type TreeDescriptor } from '#federation/trees/descriptor.ts'
 import { evaluateForest } from '#federation/trees/evaluate.ts'
-import { countSteps, decodeForest, type Forest } from '#federation/trees/forest.ts'
+import { countSteps, decodeForest, getLabelLimits, type Forest } from '#federation/trees/forest.ts'
 import { HistogramOverflow, Histograms } from '#federation/trees/histograms.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import { loadBoostingKernels } from '#kernels/native-kernels.ts'
@@ -121,7 +121,9 @@ class TreeTrainer {
 
   async #load(job: TrainJob<ModelFiles> | EvaluateJob<ModelFiles>, signal: AbortSignal): Promise<JobInputs> {
     const { descriptor, forest } = await this.#readModel(job)
-    const samples = await this.#getSamples(job).load(job, descriptor.samples, signal)
+    // The limits come from the forest, which the members of a masked group sign.
+    const checks = { ...job.checks, limits: getLabelLimits(descriptor.trees, forest) }
+    const samples = await this.#getSamples(job).load({ ...job, checks }, descriptor.samples, signal)
     const cache = this.#getRows(samples)
     cache.rows ??= {
       histograms: new Histograms(new BinnedRows(descriptor.trees, samples.training, loadBoostingKernels())),

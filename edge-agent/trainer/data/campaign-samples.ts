@@ -2,6 +2,7 @@
 // per round. A restarted round sees the same samples. A sample that was trained on is never held out.
 import type { Summary } from '#federation/survey/summary.ts'
 import { type DataReport, MAX_NOTES } from '#federation/wire/reports/data-report.ts'
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
 import type { TrainingManifest } from '#training/index.ts'
 
 import type { Dataset } from '#data-readers/dataset.ts'
@@ -38,6 +39,9 @@ export type ReadData = (
   settings?: RowsSettings & Pick<TableOptions, 'onRows'>,
 ) => Promise<Dataset | SampleSet>
 
+const OTHER_COLUMNS =
+  'its columns differ in name or order from those that the model is trained on; give its files those of the other nodes, or create an EdgeModel that lists the columns in spec.inputs'
+
 export class CampaignSamples {
   readonly #readData: ReadData
   readonly #onRead: ((report: DataReport) => void) | undefined
@@ -68,7 +72,7 @@ export class CampaignSamples {
     const { round = record.round } = job
     const isSameRound = round === record.round
     const key = JSON.stringify([graphs.manifest, getSplitOptions(job), device])
-    if (this.#cached?.key === key && isCurrent(this.#cached.data, isSameRound)) return this.#cached.samples
+    if (this.#cached?.key === key && isCurrent(this.#cached, job, isSameRound)) return this.#cached.samples
     await this.#release()
     const data = await this.#read(job, isSameRound ? record.extent : undefined, signal)
     try {
@@ -117,6 +121,7 @@ export class CampaignSamples {
       border,
       ...getRowsSettings(job.rows?.guarantee),
     })
+    if (hasOtherColumns(division, job)) throw new TrainingFailure('DatasetMismatch', OTHER_COLUMNS)
     await this.#records.save(job.device, {
       extent: data.extent,
       border: division.border ?? border,
@@ -166,10 +171,15 @@ export class CampaignSamples {
   }
 }
 
-function isCurrent(data: SampleSet, isSameRound: boolean): boolean {
-  return (isSameRound || !data.grows) && data.isStale?.() !== true
+function isCurrent({ data, samples }: CachedSamples, job: DataJob, isSameRound: boolean): boolean {
+  return (isSameRound || !data.grows) && data.isStale?.() !== true && !hasOtherColumns(samples, job)
 }
 
-function getSplitOptions({ holdoutFraction, holdoutSplit, campaignSeed, retrains }: DataJob): SplitOptions {
-  return { fraction: holdoutFraction, kind: holdoutSplit, seed: campaignSeed, retrains }
+function hasOtherColumns({ columns }: Pick<DividedSamples, 'columns'>, { checks }: DataJob): boolean {
+  return Boolean(checks?.columns) && checks?.columns !== columns
+}
+
+function getSplitOptions(job: DataJob): SplitOptions {
+  const { holdoutFraction: fraction, holdoutSplit: kind, campaignSeed: seed, retrains, checks } = job
+  return { fraction, kind, seed, retrains, ...(checks?.limits.length && { limits: checks.limits }) }
 }

@@ -8,9 +8,15 @@ import { roundSeed, roundingSeed } from './seed.ts'
 
 export function getDataSettings(
   training: LocalTraining,
-): Pick<EvaluateJob, 'type' | 'holdoutFraction' | 'holdoutSplit' | 'campaignSeed'> {
-  const { holdoutFraction, holdoutSplit, seed: campaignSeed } = training
-  return { type: getAssignedType(training).name, holdoutFraction, holdoutSplit, campaignSeed }
+): Pick<EvaluateJob, 'type' | 'holdoutFraction' | 'holdoutSplit' | 'campaignSeed' | 'checks'> {
+  const { holdoutFraction, holdoutSplit, seed: campaignSeed, checks } = training
+  return {
+    type: getAssignedType(training).name,
+    holdoutFraction,
+    holdoutSplit,
+    campaignSeed,
+    ...(checks && { checks }),
+  }
 }
 
 export function getEvaluationSettings({ evaluation }: LocalTraining): Pick<EvaluateJob, 'evaluation'> {

@@ -58,7 +58,12 @@ export class PodPrivacy {
     return async (work, key, signal) => {
       try {
         checkWork(work, this.#protection)
-        const plain = withTraining(work, { evaluation: undefined })
+        // With limits, the hub could choose which samples count.
+        const { checks } = work.value.training ?? {}
+        const plain = withTraining(work, {
+          evaluation: undefined,
+          ...(checks && { checks: { ...checks, limits: [] } }),
+        })
         if (!this.#releases) return await execute(plain, key, signal)
         if (work.kind === 'train') await this.recordUpdate(outbox)
         return await executeOnce({ execute, releases: this.#releases }, plain, signal)

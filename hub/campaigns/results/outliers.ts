@@ -43,6 +43,15 @@ const OTHER_LOSS = { factor: 100, floor: 0 }
 
 const NO_OUTLIERS: OutliersRecord = { nodes: [], peaks: {} }
 
+/** `first` replaces the other findings about its nodes, because it is their cause. */
+export function prependOutliers(
+  first: OutliersRecord['nodes'],
+  { nodes, peaks }: OutliersRecord,
+): OutliersRecord {
+  const named = new Set(first.map(({ node }) => node))
+  return { nodes: [...first, ...nodes.filter(({ node }) => !named.has(node))].slice(0, MAX_OUTLIERS), peaks }
+}
+
 /** Adds a round's outliers to the earlier ones. Each node keeps its first finding. */
 export function addOutliers(values: RoundValues, earlier = NO_OUTLIERS): OutliersRecord {
   const { round, updates, evaluationLosses, isClassification } = values

@@ -41,6 +41,7 @@ export function buildPublication(campaign: Campaign, number: number, published: 
     anomalyThreshold: decodeDetails(summary)?.anomalyThreshold,
     classWeights: findMeasuredWeights(plan, finished),
     formResults: getFormResults(plan, finished),
+    checks: start.checks,
     metrics: summary.metrics,
     coverage: summary.coverage,
     participants,

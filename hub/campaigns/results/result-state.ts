@@ -26,6 +26,7 @@ export function buildCampaignResults(
   | 'statistics'
   | 'uncounted'
   | 'membersChangedIn'
+  | 'mixedRound'
 > {
   const { initial, statistics, heldOutChangedIn, divergence, participation, members } =
     findNewestResults(campaign) ?? {}
@@ -45,6 +46,7 @@ export function buildCampaignResults(
     statistics,
     uncounted: participation?.uncounted,
     membersChangedIn: members?.changedIn,
+    mixedRound: campaign.start?.mixedRound,
   }
 }
 

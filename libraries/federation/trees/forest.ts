@@ -5,6 +5,7 @@
 // instead of `depth`. The first `depth - 1` steps have fewer levels, because they finish earlier.
 import { SPLIT_WORDS } from '#kernels/boosting.ts'
 import { toBytes } from '#util/typed-arrays.ts'
+import type { ValueLimit } from '../wire/generated/tributary.ts'
 import type { TreeShape } from './shape.ts'
 
 export interface Forest {
@@ -63,6 +64,18 @@ export function addSteps(shape: TreeShape, splits: Int32Array, steps: number): I
   longer.set(splits)
   for (let at = splits.length; at < longer.length; at += SPLIT_WORDS) longer.set(NO_SPLIT, at)
   return longer
+}
+
+/** A surveyed label lies this many deviations from the mean only if it outweighs 90,000 others. */
+const MAX_LABEL_DEVIATIONS = 300
+
+/** Nodes skip the labels beyond it, because one error code would decide its leaf. Classes have no limit. */
+export function getLabelLimits({ loss }: TreeShape, { labelScale, base }: Forest): ValueLimit[] {
+  if (loss !== 'Squared') return []
+  const [center = 0, width = 1, deviation = 1] = labelScale
+  const mean = center + width * (base[0] ?? 0)
+  const reach = MAX_LABEL_DEVIATIONS * deviation * Math.abs(width)
+  return [{ minimum: mean - reach, maximum: mean + reach }]
 }
 
 export function encodeForest(forest: Forest): Uint8Array {

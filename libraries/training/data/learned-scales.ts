@@ -49,6 +49,13 @@ export function listNumberColumns(data: string): ReturnType<typeof listSurveyedC
   return columns.flatMap(({ name, categories }, place) => (categories ? [] : [{ name, place }]))
 }
 
+/** Whether the model takes a table's columns in the order of the file, because the EdgeModel names none. */
+export function readsFileOrder(data: string): boolean {
+  const { columns, image, audio } =
+    data === '' ? {} : mergeInputs(listInputs(JSON.parse(data) as PlannedInputs))
+  return !(columns ?? image ?? audio)
+}
+
 /** Fills in a column's placeholders. A constant column gets width 1 to avoid dividing by zero. */
 export function withStatistics<Column extends Scaled>(
   column: Column,

@@ -36,6 +36,8 @@ export interface Learner extends AsyncDisposable {
 }
 
 export interface AloneEngine {
+  /** Replaces the limits of the settings' split. */
+  readonly limits?: AloneSettings['split']['limits']
   readonly manifest: TrainingManifest
   /** The version that the campaign started from. Absent if the campaign does not continue it. */
   readonly start?: Float32Array

@@ -104,12 +104,17 @@ export class AloneTrainer {
     const { evaluation: settings, personal, spec } = this.#settings
     const shared = await (this.#shared ??= this.#prepare(signal))
     const { engine, test } = shared
-    const { manifest, start } = engine
-    await using samples = await openNodeSamples(job.data, this.#settings, {
-      manifest,
-      cache: this.#cache,
-      signal,
-    })
+    const { manifest, start, limits } = engine
+    const split = { ...this.#settings.split, ...(limits && { limits }) }
+    await using samples = await openNodeSamples(
+      job.data,
+      { ...this.#settings, split },
+      {
+        manifest,
+        cache: this.#cache,
+        signal,
+      },
+    )
     const rounds = listRounds(job, engine, getSeed(spec))
     const federated = await engine.getFederated(samples.training, rounds, signal)
     await using learner = await engine.openLearner(samples, signal)

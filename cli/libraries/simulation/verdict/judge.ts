@@ -2,6 +2,7 @@
 import { getRowsSettings } from '#data-readers/row-protection.ts'
 import { resolveGraphFiles } from '#edge-agent/trainer/participant/graph-files.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
+import { getDataChecks } from '#federation/coordinator/campaign/training-settings.ts'
 import { findFinishedRound, findNewestResults } from '#federation/coordinator/summary/finished-rounds.ts'
 import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import { resolveProtection } from '#federation/privacy/settings-from-spec.ts'
@@ -70,7 +71,7 @@ export async function judgeCampaign(completed: CompletedCampaign, options: Judge
     return { verdict, alone: new Map(), warnings: why }
   }
   const settings = getSettings(completed, merges, options.entry)
-  const { names, worst } = chooseNodes(round, [...merges.rounds.keys()])
+  const { names, worst } = chooseNodes(round, listFitting(round, merges))
   await using threads = await startAloneThreads(listJobs(names, completed, merges, work), settings, options)
   const alone = await threads.train()
   const verdict = obstacle
@@ -86,6 +87,12 @@ export async function judgeCampaign(completed: CompletedCampaign, options: Judge
     alone,
     warnings: [...why, ...listWarnings(alone), ...warnings],
   }
+}
+
+/** A node with other columns is merged once before it is left out. Its scores would mean nothing. */
+function listFitting({ status }: CompletedCampaign['round'], { rounds }: LoggedCampaign): string[] {
+  const unfit = status?.participants?.filter(({ reason }) => reason === 'DatasetMismatch') ?? []
+  return [...rounds.keys()].filter((name) => !unfit.some(({ node }) => node === name))
 }
 
 interface Work extends Pick<AloneJob, 'explains'> {
@@ -180,7 +187,13 @@ function getSettings(
       manifest: blobs.path(start?.graphs.manifest.digest ?? ''),
       parameters: blobs.path(result?.parameters.digest ?? ''),
     },
-    split: { fraction, kind, seed, ...getRowsSettings(guarantee?.type === 'Rows' ? guarantee : undefined) },
+    split: {
+      fraction,
+      kind,
+      seed,
+      limits: getDataChecks(campaign).checks?.limits,
+      ...getRowsSettings(guarantee?.type === 'Rows' ? guarantee : undefined),
+    },
     minimumSamples: settings?.minimumSamples ?? 0,
     // A block has fewer samples than the minimum, but only the scores of whole nodes are shown.
     evaluation: { ...settings, minimumSamples: 0, anomalyQuantile: undefined, storesClassWeights: false },

@@ -6,7 +6,7 @@ import { SurveyAggregator } from '#federation/survey/aggregator.ts'
 import { BinnedRows } from '#federation/trees/binned-rows.ts'
 import { readTreeDescriptor, type TreeDescriptor } from '#federation/trees/descriptor.ts'
 import { evaluateForest } from '#federation/trees/evaluate.ts'
-import { decodeForest, encodeForest, type Forest } from '#federation/trees/forest.ts'
+import { decodeForest, getLabelLimits, encodeForest, type Forest } from '#federation/trees/forest.ts'
 import { growForest } from '#federation/trees/grow.ts'
 import { Histograms } from '#federation/trees/histograms.ts'
 import { plantForest, type Surveyed } from '#federation/trees/plant.ts'
@@ -35,6 +35,7 @@ export async function loadTreeEngine(settings: AloneSettings, model: Uint8Array)
   return {
     manifest,
     classWeights: federated.classWeights,
+    limits: getLabelLimits(shape, federated),
     epochs: EPOCHS_PER_ROUND,
     patience: spec.until?.patience,
     // The trees of a campaign grow also in the rounds that a node misses, and a node alone would miss none.

@@ -3,7 +3,7 @@ import { getPlanType } from '#federation/campaign-types.ts'
 import { isQuantized } from '#federation/codecs/configuration.ts'
 import type { LocalTraining, ScoredBase, TrainAssignment } from '#federation/wire/generated/tributary.ts'
 import { toCompiledGraphs } from '#federation/wire/graphs.ts'
-import { getGuarantee } from '../plan/protection.ts'
+import { getGuarantee, isPrivate } from '../plan/protection.ts'
 import { withLimits } from '../plan/trainer-limits.ts'
 import type { StartRecord } from '../store/records.ts'
 import type { Campaign } from './campaign.ts'
@@ -70,6 +70,13 @@ export function toScoredBase(base: StartRecord['scoredBase']): ScoredBase | unde
 }
 
 /** Uses the scheduled learning rate that was fixed when the round opened. */
-export function getLocalTraining({ plan }: Campaign, { attempt }: Round): LocalTraining {
-  return { ...plan.training.local, learningRate: attempt.learningRate }
+export function getLocalTraining(campaign: Campaign, { attempt }: Round): LocalTraining {
+  return { ...campaign.plan.training.local, learningRate: attempt.learningRate, ...getDataChecks(campaign) }
+}
+
+/** Protected pods ignore limits. They are removed here too, so that simulated devices behave alike. */
+export function getDataChecks({ plan, start }: Campaign): Pick<LocalTraining, 'checks'> {
+  const { columns, limits = [] } = start?.checks ?? {}
+  if (!columns && limits.length === 0) return {}
+  return { checks: { columns, limits: isPrivate(plan) ? [] : limits } }
 }

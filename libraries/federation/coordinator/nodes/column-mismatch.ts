@@ -1,6 +1,9 @@
 // Finds nodes whose columns or column order differ from those of most nodes. If the EdgeModel names no columns, the
 // model reads them in file order, so a mismatch would otherwise go unnoticed.
 import type { Round } from '../campaign/round.ts'
+import type { EvaluationRecord } from '../store/results.ts'
+
+type Evaluated = Pick<Round, 'evaluations'>
 
 /** Uses the newest round that has evaluations. */
 export function findColumnMismatches(rounds: Iterable<Pick<Round, 'number' | 'evaluations'>>): Set<string> {
@@ -10,12 +13,29 @@ export function findColumnMismatches(rounds: Iterable<Pick<Round, 'number' | 'ev
       (best, round) => (best && best.number > round.number ? best : round),
       undefined,
     )
-  const reports = [...(newest?.evaluations.values() ?? [])]
+  // On a tie, the columns of the alphabetically first node win.
+  return new Set(newest ? listOtherColumns(newest, rankColumns(newest)[0]?.[0]) : [])
+}
+
+/** Returns the digest that more than half of the reporting nodes have. */
+export function findMajorityColumns(round: Evaluated): string | undefined {
+  const [columns, reports] = rankColumns(round)[0] ?? [undefined, []]
+  return 2 * reports.length > listReports(round).length ? columns : undefined
+}
+
+/** Sorted by name. A node that reports no digest is not listed. */
+export function listOtherColumns(round: Evaluated, expected: string | undefined): string[] {
+  return listReports(round).flatMap(({ participant, columns }) => (columns === expected ? [] : participant))
+}
+
+function rankColumns(round: Evaluated): [columns: string | undefined, reports: EvaluationRecord[]][] {
+  return [...Map.groupBy(listReports(round), ({ columns }) => columns)].sort(
+    ([, a], [, b]) => b.length - a.length,
+  )
+}
+
+function listReports({ evaluations }: Evaluated): EvaluationRecord[] {
+  return [...evaluations.values()]
     .filter(({ columns }) => columns !== undefined)
     .sort((a, b) => (a.participant < b.participant ? -1 : 1))
-  const counts = new Map<string, number>()
-  for (const { columns = '' } of reports) counts.set(columns, (counts.get(columns) ?? 0) + 1)
-  // On a tie, the columns of the alphabetically first node win.
-  const [majority] = [...counts].reduce((best, entry) => (entry[1] > best[1] ? entry : best), ['', 0])
-  return new Set(reports.filter(({ columns }) => columns !== majority).map(({ participant }) => participant))
 }

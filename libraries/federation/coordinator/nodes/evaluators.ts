@@ -15,7 +15,7 @@ import { TrainerReport } from '../../trainer/report.ts'
 import { awaitsScore, isOutdatedEvaluator } from '../campaign/awaited-scores.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
-import { getKeptParameters } from '../campaign/training-settings.ts'
+import { getDataChecks, getKeptParameters } from '../campaign/training-settings.ts'
 import { withLimits } from '../plan/trainer-limits.ts'
 import { getTrainer } from '../planned-trainer.ts'
 import type { StartRecord } from '../store/records.ts'
@@ -50,14 +50,18 @@ function awaitsBaseScore({ baseScores, current }: Campaign, node: string): boole
 }
 
 function describeBase(
-  { plan }: Campaign,
+  campaign: Campaign,
   start: StartRecord,
   { attempt }: Round,
 ): EvaluateAssignment | undefined {
   const base = start.scoredBase ?? start
   if ('problem' in base) return undefined
   // With its own graphs, the base version runs on the built-in engine.
-  const local = start.scoredBase ? { ...plan.training.local, trees: undefined } : plan.training.local
+  const local = {
+    ...campaign.plan.training.local,
+    ...(start.scoredBase && { trees: undefined }),
+    ...getDataChecks(campaign),
+  }
   return {
     round: 0,
     graphs: toCompiledGraphs(base.graphs),
@@ -74,7 +78,11 @@ function describeRound(campaign: Campaign, start: StartRecord, round: Round): Ev
     round: round.number,
     graphs: toCompiledGraphs(start.graphs),
     parameters: round.result?.parameters,
-    training: withLimits(holdOutAll(training.local), round.attempt, evaluationDeadlineSeconds),
+    training: withLimits(
+      holdOutAll({ ...training.local, ...getDataChecks(campaign) }),
+      round.attempt,
+      evaluationDeadlineSeconds,
+    ),
     deadlineUnixMs: round.result?.evaluationDeadlineMs ?? 0,
     deltas: round.result?.deltas ?? [],
     ...getKeptParameters(campaign, start),

@@ -70,7 +70,14 @@ const Graphs = z.object({
   quantizedForm: BlobRecord.optional(),
 })
 
-/** A campaign's graphs and initial parameters. Written when it starts; only `scoredBase` is added later. */
+/** See DataChecks in the proto. `columns` is absent if the EdgeModel names its inputs, and empty while it is unknown. */
+const DataChecks = z.object({
+  columns: z.string().optional(),
+  limits: z.array(z.object({ place: z.number().optional(), minimum: z.number(), maximum: z.number() })),
+})
+export type DataChecks = z.infer<typeof DataChecks>
+
+/** A campaign's graphs and initial parameters. Written when it starts; `scoredBase` and the order of the columns are added later. */
 export const StartRecord = z.object({
   baseVersion: z.number(),
   baseDigest: z.string(),
@@ -101,6 +108,10 @@ export const StartRecord = z.object({
   warnings: z.array(z.string()).optional(),
   /** The estimated peak memory of a training pod. Absent in records of 0.2.0 and older. */
   podBytes: z.number().optional(),
+  /** Absent if 0.6.0 or an older release started the campaign. */
+  checks: DataChecks.optional(),
+  /** The round that fixed `checks.columns`, if some of its nodes had other ones. */
+  mixedRound: z.number().optional(),
   /** Nodes that stood out in the survey. */
   outliers: z.array(Outlier).optional(),
   /** The base version as the evaluators score it, if `parameters` do not describe it. Or why it does not compile. */
@@ -309,6 +320,8 @@ export const VersionRecord = z.object({
   warning: z.string().optional(),
   /** Absent if neither the version nor an ancestor was trained with a guarantee. */
   privacy: VersionPrivacy.optional(),
+  /** Those of the campaign that trained the version. */
+  checks: DataChecks.optional(),
   /** Quantized deltas that lead from an older version's parameters to this version's. */
   rounding: z
     .object({

@@ -724,7 +724,31 @@ export interface LocalTraining {
     | number
     | undefined;
   /** JSON: TreeSettings (federation/trees); set only if the campaign grows trees */
-  trees?: string | undefined;
+  trees?:
+    | string
+    | undefined;
+  /** only in assignments; programs of 0.6.0 ignore it */
+  checks?: DataChecks | undefined;
+}
+
+/**
+ * What a node checks in its own data. It is not among the settings that a site approves or a masked group signs, so
+ * sites and protected pods ignore `limits`.
+ */
+export interface DataChecks {
+  /** the required EvaluationResult.columns; absent or empty: any */
+  columns?:
+    | string
+    | undefined;
+  /** a sample with a value beyond one of them is skipped */
+  limits: ValueLimit[];
+}
+
+export interface ValueLimit {
+  /** the column's index in a survey; absent: the label */
+  place?: number | undefined;
+  minimum: number;
+  maximum: number;
 }
 
 /**
@@ -1000,7 +1024,11 @@ export interface CampaignStart {
   /** parameter ranges that stay on the nodes */
   localRanges: ValueRange[];
   /** only if the campaign replaces its model; may arrive after the other fields */
-  scoredBase?: ScoredBase | undefined;
+  scoredBase?:
+    | ScoredBase
+    | undefined;
+  /** `columns` may arrive after the other fields */
+  checks?: DataChecks | undefined;
 }
 
 export interface TensorShape {
@@ -2789,7 +2817,11 @@ export interface CampaignState {
     | DisconnectedNodes
     | undefined;
   /** see released-flags.ts */
-  supportsStoredClassWeights?: boolean | undefined;
+  supportsStoredClassWeights?:
+    | boolean
+    | undefined;
+  /** a round that cannot be published, because some of its nodes had other columns */
+  mixedRound?: number | undefined;
 }
 
 /** The disconnected nodes that the open round is waiting for, in any of its phases. */
@@ -8002,6 +8034,7 @@ function createBaseLocalTraining(): LocalTraining {
     rounds: undefined,
     deadlineSeconds: undefined,
     trees: undefined,
+    checks: undefined,
   };
 }
 
@@ -8036,6 +8069,9 @@ export const LocalTraining: MessageFns<LocalTraining> = {
     }
     if (message.trees !== undefined) {
       writer.uint32(82).string(message.trees);
+    }
+    if (message.checks !== undefined) {
+      DataChecks.encode(message.checks, writer.uint32(90).fork()).join();
     }
     return writer;
   },
@@ -8133,6 +8169,14 @@ export const LocalTraining: MessageFns<LocalTraining> = {
             message.trees = reader.string();
             continue;
           }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.checks = DataChecks.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -8160,6 +8204,155 @@ export const LocalTraining: MessageFns<LocalTraining> = {
     message.rounds = object.rounds ?? undefined;
     message.deadlineSeconds = object.deadlineSeconds ?? undefined;
     message.trees = object.trees ?? undefined;
+    message.checks = (object.checks !== undefined && object.checks !== null)
+      ? DataChecks.fromPartial(object.checks)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseDataChecks(): DataChecks {
+  return { columns: undefined, limits: [] };
+}
+
+export const DataChecks: MessageFns<DataChecks> = {
+  encode(message: DataChecks, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.columns !== undefined) {
+      writer.uint32(10).string(message.columns);
+    }
+    for (const v of message.limits) {
+      ValueLimit.encode(v!, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DataChecks {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDataChecks();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.columns = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.limits.push(ValueLimit.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<DataChecks>): DataChecks {
+    return DataChecks.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<DataChecks>): DataChecks {
+    const message = createBaseDataChecks();
+    message.columns = object.columns ?? undefined;
+    message.limits = object.limits?.map((e) => ValueLimit.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseValueLimit(): ValueLimit {
+  return { place: undefined, minimum: 0, maximum: 0 };
+}
+
+export const ValueLimit: MessageFns<ValueLimit> = {
+  encode(message: ValueLimit, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.place !== undefined) {
+      writer.uint32(8).uint32(message.place);
+    }
+    if (message.minimum !== 0) {
+      writer.uint32(17).double(message.minimum);
+    }
+    if (message.maximum !== 0) {
+      writer.uint32(25).double(message.maximum);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ValueLimit {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseValueLimit();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.place = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.minimum = reader.double();
+            continue;
+          }
+          case 3: {
+            if (tag !== 25) {
+              break;
+            }
+
+            message.maximum = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ValueLimit>): ValueLimit {
+    return ValueLimit.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ValueLimit>): ValueLimit {
+    const message = createBaseValueLimit();
+    message.place = object.place ?? undefined;
+    message.minimum = object.minimum ?? 0;
+    message.maximum = object.maximum ?? 0;
     return message;
   },
 };
@@ -10473,6 +10666,7 @@ function createBaseCampaignStart(): CampaignStart {
     tensors: [],
     localRanges: [],
     scoredBase: undefined,
+    checks: undefined,
   };
 }
 
@@ -10501,6 +10695,9 @@ export const CampaignStart: MessageFns<CampaignStart> = {
     }
     if (message.scoredBase !== undefined) {
       ScoredBase.encode(message.scoredBase, writer.uint32(66).fork()).join();
+    }
+    if (message.checks !== undefined) {
+      DataChecks.encode(message.checks, writer.uint32(74).fork()).join();
     }
     return writer;
   },
@@ -10582,6 +10779,14 @@ export const CampaignStart: MessageFns<CampaignStart> = {
             message.scoredBase = ScoredBase.decode(reader, reader.uint32());
             continue;
           }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.checks = DataChecks.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -10612,6 +10817,9 @@ export const CampaignStart: MessageFns<CampaignStart> = {
     message.localRanges = object.localRanges?.map((e) => ValueRange.fromPartial(e)) || [];
     message.scoredBase = (object.scoredBase !== undefined && object.scoredBase !== null)
       ? ScoredBase.fromPartial(object.scoredBase)
+      : undefined;
+    message.checks = (object.checks !== undefined && object.checks !== null)
+      ? DataChecks.fromPartial(object.checks)
       : undefined;
     return message;
   },
@@ -23562,6 +23770,7 @@ function createBaseCampaignState(): CampaignState {
     supportsOfflineSeconds: undefined,
     disconnected: undefined,
     supportsStoredClassWeights: undefined,
+    mixedRound: undefined,
   };
 }
 
@@ -23707,6 +23916,9 @@ export const CampaignState: MessageFns<CampaignState> = {
     }
     if (message.supportsStoredClassWeights !== undefined) {
       writer.uint32(568).bool(message.supportsStoredClassWeights);
+    }
+    if (message.mixedRound !== undefined) {
+      writer.uint32(640).uint32(message.mixedRound);
     }
     return writer;
   },
@@ -24100,6 +24312,14 @@ export const CampaignState: MessageFns<CampaignState> = {
             message.supportsStoredClassWeights = reader.bool();
             continue;
           }
+          case 80: {
+            if (tag !== 640) {
+              break;
+            }
+
+            message.mixedRound = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -24188,6 +24408,7 @@ export const CampaignState: MessageFns<CampaignState> = {
       ? DisconnectedNodes.fromPartial(object.disconnected)
       : undefined;
     message.supportsStoredClassWeights = object.supportsStoredClassWeights ?? undefined;
+    message.mixedRound = object.mixedRound ?? undefined;
     return message;
   },
 };

@@ -1,0 +1,48 @@
+import { expect, it } from 'vitest'
+
+import type { ValueLimit } from '#federation/wire/generated/tributary.ts'
+import { sequentialIndices } from '#training/runtime/samples.ts'
+import type { Dataset } from './dataset.ts'
+import type { SplitIndices } from './sample-set.ts'
+import { applyLimits } from './value-limits.ts'
+
+/** Five rows of two columns. Row 1 has a code in column 1, and row 4 in its label. */
+const ROWS = {
+  path: 'rows',
+  rows: 5,
+  featureColumns: ['p', 'q'],
+  features: Float32Array.of(1, 1, 1, -9999, 1, NaN, 500, 1, 1, 1),
+  labels: Float32Array.of(0, 0, 0, 0, 999),
+}
+const windows = (order: string) => ({
+  rows: 4,
+  featureColumns: ['p', 'q', 'p', 'q'],
+  window: { rows: 2, order },
+  starts: sequentialIndices(4),
+  labels: new Float32Array(4),
+})
+const limit = (place: number | undefined): ValueLimit => ({ place, minimum: -30, maximum: 30 })
+
+function apply(changes: object, limits: ValueLimit[]): SplitIndices {
+  const table = { ...ROWS, ...changes } as unknown as Dataset
+  const training = sequentialIndices(table.rows - 1)
+  return applyLimits(table, { training, heldOut: Uint32Array.of(table.rows - 1) }, limits)
+}
+
+it.each([
+  { name: 'a column', changes: {}, place: 1, kept: [0, 2, 3, 4] },
+  { name: 'the label', changes: {}, place: undefined, kept: [0, 1, 2, 3] },
+  { name: 'an array', changes: { featureSizes: [2] }, place: 0, kept: [0, 2, 4] },
+  { name: 'a window', changes: windows('RowsFirst'), place: 1, kept: [2, 3] },
+  { name: 'a transposed window', changes: windows('ColumnsFirst'), place: 1, kept: [2, 3] },
+])('skips and counts the samples beyond the limit of $name', ({ changes, place, kept }) => {
+  const { training, heldOut, report } = apply(changes, [limit(place)])
+  expect([...training, ...heldOut]).toEqual(kept)
+  expect(report?.skipped).toEqual({ absurdValue: { ...ROWS, ...changes }.rows - kept.length })
+})
+
+it('rejects a table in which most samples exceed a limit', () => {
+  expect(() => apply({}, [{ place: 0, minimum: 2, maximum: 600 }])).toThrow(
+    'most of its samples have a value',
+  )
+})
