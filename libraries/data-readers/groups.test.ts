@@ -58,11 +58,16 @@ describe('a Groups split', () => {
   })
 
   it.each([
-    { patients: 1, settings: {}, want: 'at least two groups' },
     { patients: 9, settings: { groupBy: undefined }, want: "check the data set's groupBy" },
     { patients: 9, settings: { reread: 'EachRound' }, want: 'already trained on' },
   ])('is rejected: $want', async ({ patients, settings, want }) => {
     await expect(divide(toVisits(patients), { ...settings, splitsGroups: true })).rejects.toThrow(want)
+  })
+
+  it('trains on the only group, holds out nothing, and says so', () => {
+    const { training, heldOut, report } = splitByGroup(Float64Array.of(7, 7, 7), 1, 0, 'visits.csv')
+    expect([[...training], [...heldOut]]).toEqual([[0, 1, 2], []])
+    expect(report?.notes).toEqual([expect.stringContaining('one group')])
   })
 
   it.each([

@@ -23,6 +23,8 @@ export interface Split extends SplitOptions, Pick<BlockSettings, 'day' | 'labelR
 type Labeled = Pick<SampleSource, 'count' | 'labels'>
 
 const HOLDOUT_STREAM = 0x686f6c64
+const SEVERAL_LABELS =
+  'a sample has several labels, so the Stratified split draws the held-out samples at random'
 
 export function countHeldOut(count: number, fraction: number): number {
   return fraction > 0 ? Math.max(1, Math.floor(count * fraction)) : 0
@@ -92,6 +94,9 @@ function splitRandomly(count: number, heldOut: number, seed: number): SplitIndic
 }
 
 function splitByClass({ labels, count }: Labeled, heldOut: number, seed: number, path: string): SplitIndices {
+  // The manifests do not tell whether a label column holds arrays, so the default split may meet several classes.
+  if (labels && labels.length > count)
+    return { ...splitRandomly(count, heldOut, seed), report: { skipped: {}, notes: [SEVERAL_LABELS] } }
   if (!labels || !isOneClassEach(labels, count)) throw notClassesError(path)
   const chosen = chooseStratified(labels, shuffleSamples(count, seed), heldOut)
   const select = (flag: number): Uint32Array => listIndices(count, (sample) => chosen[sample] === flag)

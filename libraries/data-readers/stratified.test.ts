@@ -44,9 +44,16 @@ describe('a stratified split', () => {
     expect(split(samples, { seed: 2 }).heldOut.x).not.toEqual(x)
   })
 
+  it('draws samples with several labels at random, and says so', () => {
+    const settings = { kind: HoldoutSplit.STRATIFIED, fraction: 0.5, seed: 1 }
+    const samples = { count: 4, labels: Int32Array.of(0, 1, 1, 0, 0, 0, 1, 1) }
+    const { report, ...sides } = splitIndices(samples, settings, 'tokens.csv')
+    expect(sides).toEqual(splitIndices(samples, { ...settings, kind: HoldoutSplit.RANDOM }, 'tokens.csv'))
+    expect(report?.notes).toEqual([expect.stringContaining('several labels')])
+  })
+
   it.each([
     { what: 'numbers', y: Float32Array.of(0.5, 1), spans: undefined, says: 'exactly one class label' },
-    { what: 'masks', y: Int32Array.of(0, 1, 1, 0), spans: undefined, says: 'exactly one class label' },
     { what: 'no labels', y: new Float32Array(), spans: undefined, says: 'exactly one class label' },
     { what: 'windows', y: Int32Array.of(0, 1), spans: Float64Array.of(0, 1, 1, 2), says: 'would share rows' },
   ])('rejects $what', ({ y, spans, says }) => {
