@@ -96,6 +96,13 @@ def test_training_overrides_pyproject_but_not_config(tributary: Tributary, run: 
     assert "local-epochs of trainer.container.config takes the place of training.epochs" in capsys.readouterr().err
 
 
+def test_keeps_the_settings_that_the_manifest_leaves_out(tributary: Tributary, run: Run) -> None:
+    own, _ = see_configs(tributary, run)
+    defaulted = ["learningRate", "batchSize"]
+    run_config, _ = see_configs(tributary, run, learningRate=0.77, epochs=3, batchSize=32, defaulted=defaulted)
+    assert run_config == {**own, "local-epochs": 3}
+
+
 @pytest.mark.parametrize("key", ["num-server-rounds", "num_server_rounds"])
 @pytest.mark.parametrize(("given", "expected"), [(None, 5), ("9", 9)])
 def test_the_rounds_follow_the_campaign_unless_config_has_them(

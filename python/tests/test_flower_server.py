@@ -90,6 +90,7 @@ def test_sends_only_what_the_server_sent_and_warns_of_no_other_key(tributary: Tr
     [
         ({"config": {"lr": "2", "local-epochs": "3"}}, {"lr": 2.0, "local-epochs": 3}),
         ({"learningRate": 0.25}, {"lr": 0.25}),
+        ({"learningRate": 0.25, "epochs": 9, "defaulted": ["epochs"]}, {"lr": 0.25}),
     ],
 )
 def test_lets_the_campaign_replace_a_recorded_value(tributary: Tributary, app: App, fields: Any, expected: Any) -> None:

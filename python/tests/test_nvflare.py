@@ -59,7 +59,7 @@ def run(tributary: Tributary, monkeypatch: pytest.MonkeyPatch, capsys: Capture) 
 
 
 def test_gives_the_script_its_arguments_site_and_settings(tributary: Tributary, run: Run) -> None:
-    tributary.offer("train", config={"mode": "fast"}, learningRate=0.5)
+    tributary.offer("train", config={"mode": "fast"}, learningRate=0.5, epochs=1, defaulted=["epochs"])
     log = run("""
         import sys
         info, model = flare.system_info(), flare.receive()

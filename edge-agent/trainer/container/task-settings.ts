@@ -21,8 +21,13 @@ export function getSettings({ container }: Job): TrainerSettings {
 
 export function describeJob(job: Job): { rounds: number } & Record<string, unknown> {
   const { round, rounds, epochs, seed } = requireField(job.container, 'training.trainer')
-  const { config, training } = getSettings(job)
-  const settings = training && { learningRate: job.learningRate, epochs, ...training }
+  const { config, training, defaulted } = getSettings(job)
+  const settings = training && {
+    learningRate: job.learningRate,
+    epochs,
+    ...training,
+    ...(defaulted && { defaulted }),
+  }
   const role = job.kind === 'evaluate' && job.isEvaluator && { evaluator: true }
   return { kind: job.kind, ...role, round, rounds, seed: seed % SEED_RANGE, config, ...settings }
 }

@@ -8,6 +8,9 @@ export const MAX_DECLARED_METRICS = 32
 export const DEFAULT_RUNNING_STATE = ['*.running_mean', '*.running_var']
 export const DEFAULT_START_TIMEOUT_SECONDS = 300
 
+/** What applies unless a campaign sets it. A Flower app or NVFlare client keeps its own value instead. */
+export const TRAINING_DEFAULTS = { learningRate: 0.01, epochs: 1, batchSize: 32 }
+
 const MetricName = z.string().max(MAX_METRIC_NAME_LENGTH).regex(METRIC_NAME)
 
 /** Several entries may have the same `as`, such as train_loss and eval_loss. The first one in a result counts. */
@@ -44,6 +47,8 @@ export const TrainerSettings = z.looseObject({
       loss: z.looseObject({ type: z.string() }).optional(),
     })
     .optional(),
+  /** The keys of TRAINING_DEFAULTS that the campaign's spec.training leaves out. */
+  defaulted: z.array(z.string()).optional(),
 })
 export type TrainerSettings = z.infer<typeof TrainerSettings>
 export type TrainerSettingsInput = z.input<typeof TrainerSettings>

@@ -56,6 +56,15 @@ class Task:
         self._over = False
         self._next_progress = 0.0
 
+    def _get_written(self) -> tuple[float | None, int | None, int | None]:
+        """The learning rate, epochs and batch size, each only if the manifest states it. For apps with their own."""
+        defaulted = self._fields.get("defaulted", ())
+        return (
+            None if "learningRate" in defaulted or self.learning_rate is None else float(self.learning_rate),
+            None if "epochs" in defaulted else self.epochs,
+            None if "batchSize" in defaulted else self.batch_size,
+        )
+
     def __str__(self) -> str:
         return f"the {self.kind} task of round {self.round}"
 

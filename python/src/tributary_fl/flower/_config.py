@@ -41,10 +41,11 @@ def make_configs(defaults: dict[str, Any], task: Task) -> tuple[dict[str, Any], 
     """Returns the run config and the message's config. The second stands in for what a ServerApp would send."""
     given = {key: parse_value(key, text, defaults.get(key)) for key, text in task.config.items()}
     run_config, sent = {**defaults, **given}, {}
+    learning_rate, epochs, batch_size = task._get_written()
     for keys, field, planned in (
-        (LEARNING_RATE_KEYS, "training.optimizer.learningRate", task.learning_rate and float(task.learning_rate)),
-        (EPOCHS_KEYS, "training.epochs", task.epochs),
-        (BATCH_SIZE_KEYS, "training.batchSize", task.batch_size),
+        (LEARNING_RATE_KEYS, "training.optimizer.learningRate", learning_rate),
+        (EPOCHS_KEYS, "training.epochs", epochs),
+        (BATCH_SIZE_KEYS, "training.batchSize", batch_size),
         (ROUNDS_KEYS, "spec.rounds", task.rounds),
     ):
         overriding = [key for key in keys if key in given]

@@ -69,11 +69,7 @@ class Recording:
         """Returns the keys that spec.training sets."""
         planned: dict[str, Any] = {}
         replaced = {*ROUNDS_KEYS, *(self._sent & set(task.config))}
-        for keys, value in (
-            (LEARNING_RATE_KEYS, task.learning_rate and float(task.learning_rate)),
-            (EPOCHS_KEYS, task.epochs),
-            (BATCH_SIZE_KEYS, task.batch_size),
-        ):
+        for keys, value in zip((LEARNING_RATE_KEYS, EPOCHS_KEYS, BATCH_SIZE_KEYS), task._get_written(), strict=True):
             if value is not None and self._sent.intersection(keys):
                 planned.update(dict.fromkeys(keys, value))
                 replaced.update(keys)

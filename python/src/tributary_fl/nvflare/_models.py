@@ -37,7 +37,7 @@ def make_model(task: Task, exchange: str) -> FLModel:
         import torch
 
         parameters = {name: torch.from_numpy(array) for name, array in parameters.items()}
-    planned = {"learning_rate": task.learning_rate, "epochs": task.epochs, "batch_size": task.batch_size}
+    planned = dict(zip(("learning_rate", "epochs", "batch_size"), task._get_written(), strict=True))
     meta = {**{key: value for key, value in planned.items() if value is not None}, **task.config}
     # NVFlare counts rounds from 0.
     return FLModel(params=parameters, current_round=task.round - 1, total_rounds=task.rounds, meta=watch(meta))
