@@ -117,8 +117,8 @@ const kinds = [
     ...QUICK_START.campaign,
     modelRef: { name: NAME },
     participants: { profiles: [NAME], perRound: MAX_NODES },
-    // Drop the quick start's offlineSeconds: a round must wait for an offline node, so that a failed test can name it.
-    completion: {},
+    // A round must start with any node and wait for an offline one, so that a failed test can name the others.
+    completion: { minUpdates: 1, offlineSeconds: 604800 },
     template: { tolerations: block('agent.tolerations'), imagePullSecrets: block('imagePullSecrets') },
   }),
 ]

@@ -62,7 +62,10 @@ const INITIAL_STATUS = { observedGeneration: -1 }
 
 export function customResourceDefinition(kind: Kind): Record<string, unknown> {
   const spec = openApiSchema(kind.spec)
-  const rules = [...(kind.rules ?? []), ...buildImmutableRules(kind.kind, spec, kind.immutable)]
+  const rules = [
+    ...(kind.rules ?? []),
+    ...buildImmutableRules(kind.kind, spec, kind.immutable, kind.formerDefaults),
+  ]
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',

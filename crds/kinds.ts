@@ -16,6 +16,8 @@ import {
   accountRules,
 } from './privacy-budget/privacy-budget.ts'
 import { SiteSpec, SiteStatus } from './site/site.ts'
+import type { FormerDefaults } from './common/immutable.ts'
+import { FORMER_DEFAULTS } from './federated-round/old-defaults.ts'
 
 export interface PrinterColumn {
   name: string
@@ -41,6 +43,7 @@ export interface Kind {
   rules?: Rule[]
   /** Paths in the spec. */
   immutable?: readonly string[]
+  formerDefaults?: FormerDefaults
 }
 
 const age: PrinterColumn = {
@@ -95,6 +98,7 @@ export const KINDS: Kind[] = [
     ],
     spec: FederatedRoundSpec,
     immutable: IMMUTABLE_ROUND_FIELDS,
+    formerDefaults: FORMER_DEFAULTS,
     status: FederatedRoundStatus,
     columns: [
       column('Phase', '.status.phase', 'Current phase of the campaign.'),

@@ -30,15 +30,13 @@ describe('a minimal FederatedRound', () => {
       suspend: false,
       startDeadlineSeconds: 3600,
       publish: 'OnCompletion',
-      completion: { minUpdates: 1, deadlineSeconds: 600, maxAttempts: 3 },
+      completion: { deadlineSeconds: 600, maxAttempts: 3 },
       training: {
-        optimizer: { type: 'SGD', learningRate: 0.01 },
-        epochs: 1,
-        batchSize: 32,
+        optimizer: { type: 'SGD' },
         threads: 1,
         seed: 0,
       },
-      evaluation: { holdoutFraction: 0.2, split: 'Tail', deadlineSeconds: 120 },
+      evaluation: { holdoutFraction: 0.2, deadlineSeconds: 120 },
       aggregation: { strategy: { type: 'FedAvg' } },
       template: { tolerations: [{ key: 'node-role.kubernetes.io/edge', operator: 'Exists' }] },
     })
@@ -50,7 +48,7 @@ describe('a minimal FederatedRound', () => {
     expectTypeOf(toBuiltinSpec(spec).training.optimizer.type).toEqualTypeOf<
       'SGD' | 'Adam' | 'AdamW' | 'Adagrad' | 'RMSProp' | 'Yogi'
     >()
-    expectTypeOf(spec.completion.minUpdates).toEqualTypeOf<number>()
+    expectTypeOf(spec.completion.deadlineSeconds).toEqualTypeOf<number>()
     expectTypeOf(spec.activeDeadlineSeconds).toEqualTypeOf<number | undefined>()
     expectTypeOf<FederatedRoundStatus['phase']>().toEqualTypeOf<string | undefined>()
   })

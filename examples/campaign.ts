@@ -22,6 +22,7 @@ import {
 } from '#operator/federated-round/training-pod/dataset-config.ts'
 
 import { getExampleDir } from './prepared.ts'
+import { resolveSpec } from '#crds/federated-round/effective.ts'
 
 interface Campaign {
   readonly compiled: CompiledModel
@@ -30,14 +31,13 @@ interface Campaign {
 
 export async function openExample(example: string): Promise<Campaign> {
   const folder = getExampleDir(example)
-  const spec = toBuiltinSpec(
-    FederatedRoundSpec.parse(readSpec(join(folder, 'manifests/federated-round.yaml'))),
-  )
+  const described = EdgeModelSpec.parse(readSpec(join(folder, 'manifests/edge-model.yaml')))
+  const written = FederatedRoundSpec.parse(readSpec(join(folder, 'manifests/federated-round.yaml')))
   const profile = DeviceProfileSpec.parse(readSpec(join(folder, 'manifests/device-profile.yaml')))
+  const spec = toBuiltinSpec(resolveSpec(written, { model: described, profiles: [profile] }))
   const { datasets } = withFiles({ namespace: 'default', name: example, spec: profile })
   const dataset = datasets.find(({ name }) => name === spec.dataset)
   if (!dataset) throw new Error(`${example}: the device profile has no data set ${spec.dataset}`)
-  const described = EdgeModelSpec.parse(readSpec(join(folder, 'manifests/edge-model.yaml')))
   const file = readFileSync(join(folder, 'model.onnx'))
   const data = serializeDataSpec(described)
   const model = data === '' ? file : applyDataSettings(file, data)

@@ -10,6 +10,7 @@ import { readCampaignFolder } from '#local/folder/campaign-folder.ts'
 import { Random } from '#training/random.ts'
 
 import { measureUsage } from './usage.ts'
+import { getTraining } from '#crds/federated-round/training.ts'
 
 const SITES = ['north', 'south', 'west']
 const ROWS = 5000
@@ -82,8 +83,9 @@ async function readStatus(folder: string): Promise<z.infer<typeof Status>> {
 
 /** The script gets the settings that `init` chose, and the epochs that the campaign ran before it stopped. */
 async function describeScript(folder: string, tables: readonly string[]): Promise<string[]> {
-  const { training } = (await readCampaignFolder(folder)).rounds[0]?.spec ?? {}
-  if (!training) throw new Error(`${folder} has no campaign that trains`)
+  const [round] = (await readCampaignFolder(folder)).rounds
+  if (!round) throw new Error(`${folder} has no campaign`)
+  const training = getTraining(round.spec)
   const settings = {
     hidden: HIDDEN,
     epochs: (await readStatus(folder)).round * training.epochs,

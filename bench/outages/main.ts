@@ -26,7 +26,7 @@ const FLEET = {
 }
 /** Each variant needs updates from a majority of the nodes, as `init` would configure, and has the default deadline. */
 const VARIANTS = {
-  waiting: { completion: { minUpdates: 6 } },
+  waiting: { completion: { minUpdates: 6, offlineSeconds: 604800 } },
   drop: { completion: { minUpdates: 6, offlineSeconds: 60 } },
   discount: { completion: { minUpdates: 6, offlineSeconds: 60 }, lateUpdates: 'Discount' },
 }

@@ -16,6 +16,7 @@ import { hasEnded } from '#operator/runtime/views.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { retryIf } from '#util/retry.ts'
 import { canContinue, mergeAccounts } from './accounts.ts'
+import { hasOldDefaults, inheritDefaults } from '#crds/federated-round/old-defaults.ts'
 
 const { privacyBudgets, edgeModels, federatedRounds } = kinds
 const OTHER_KINDS = [kinds.sites, privacyBudgets, kinds.deviceProfiles, edgeModels, kinds.campaignRecords]
@@ -72,7 +73,11 @@ export function toManifest(object: KubeObject): KubeObject {
   if (!isKind(object, federatedRounds)) return { ...manifest, metadata }
   // An ended campaign would run again and spend its budget, unless the hub remembers that it completed.
   const spec = hasEnded(object) && { spec: { ...object.spec, suspend: true } }
-  const origin = { ...annotations, [RESTORED_FROM_ANNOTATION]: uid }
+  const origin = {
+    ...annotations,
+    ...inheritDefaults(hasOldDefaults(object)),
+    [RESTORED_FROM_ANNOTATION]: uid,
+  }
   return { ...manifest, ...spec, metadata: { ...metadata, annotations: origin } }
 }
 

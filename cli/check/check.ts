@@ -19,6 +19,7 @@ import type { FolderReport } from './folder.ts'
 import { checkPrivacy, findMinRowsErrors, findPrivacyBlockers } from './privacy.ts'
 import { checkRanking } from './ranking.ts'
 import { findTrainerBlockers, getChartValues } from './trainers.ts'
+import { resolveRound } from '#local/folder/resolve-round.ts'
 
 const SKIPPED_WARNING = `skipped because of its API group; did you mean apiVersion: ${API_VERSION}?`
 const FILES_NOTE =
@@ -155,7 +156,12 @@ async function checkCampaigns(
     const { checkModel } = await import('#start-check/check-model.ts')
     // No plan exists for privacy settings that conflict, which have their own warning.
     findings.push(
-      ...((await checkModel(local, model, { round, now }).catch(() => undefined))?.findings ?? []),
+      ...((
+        await checkModel(local, model, {
+          round: resolveRound(round, { models: [model], profiles: [] }),
+          now,
+        }).catch(() => undefined)
+      )?.findings ?? []),
     )
   }
   return findings

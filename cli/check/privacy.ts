@@ -14,11 +14,7 @@ import { checkChangingGroups, checkReleasedMetric } from '#operator/federated-ro
 import { getModelDataConfig, getSurveyShape } from '#operator/federated-round/training-pod/dataset-config.ts'
 import { listBudgetConflicts } from './budgets.ts'
 import { type Checked, listOfKind } from './checked.ts'
-
-interface Neighbors {
-  readonly models: readonly Manifest<EdgeModelSpec>[]
-  readonly profiles: readonly Manifest<DeviceProfileSpec>[]
-}
+import { type Neighbors, resolveRound } from '#local/folder/resolve-round.ts'
 
 export function checkPrivacy(valid: readonly Checked[]): string[] {
   return listOfKind<FederatedRoundSpec>(valid, 'FederatedRound').flatMap((campaign) =>
@@ -53,7 +49,7 @@ const listNeighbors = (valid: readonly Checked[]): Neighbors => ({
 })
 
 export function listPrivacyConflicts(campaign: Manifest<FederatedRoundSpec>, neighbors: Neighbors): string[] {
-  const { spec } = campaign
+  const { spec } = resolveRound(campaign, neighbors)
   if (!spec.privacy) return []
   const minRows = findMinRowsInSpec(spec)
   if (minRows !== undefined) return [minRows]

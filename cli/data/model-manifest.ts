@@ -1,6 +1,6 @@
 // Compiles a folder's model as the hub would. Samples are then validated against its shapes and classes.
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
-import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import type { EffectiveSpec } from '#crds/federated-round/effective.ts'
 import { getCampaignType, getTrees } from '#crds/federated-round/spec-access.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { type FolderManifests, type Manifest, readModelSources } from '#local/folder/campaign-folder.ts'
@@ -12,7 +12,7 @@ import type { TrainingManifest } from '#training/manifest.ts'
 import { compileCampaign, getHoldout } from '#simulation/compile.ts'
 
 export interface Training {
-  readonly spec: FederatedRoundSpec
+  readonly spec: EffectiveSpec
   readonly manifest: TrainingManifest
   readonly holdout: ReturnType<typeof getHoldout>
   /** Warnings about the model's source and its normalization. */
@@ -23,7 +23,7 @@ export interface Training {
 export async function compileForInspection(
   { path, place, others }: FolderManifests & { readonly path: string },
   model: Manifest<EdgeModelSpec>,
-  spec: FederatedRoundSpec,
+  spec: EffectiveSpec,
 ): Promise<Training | { readonly problem: string }> {
   try {
     const sources = await readModelSources([model], others, [place, path])

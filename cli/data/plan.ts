@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
-import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import type { EffectiveSpec } from '#crds/federated-round/effective.ts'
 import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import {
@@ -199,7 +199,7 @@ async function planRounds(folder: Folder): Promise<FolderPlan> {
 
 function planEvaluators(
   { found, nodes, path }: Folder,
-  round: Manifest<FederatedRoundSpec>,
+  round: Manifest<EffectiveSpec>,
   { model, training }: Pick<Target, 'model' | 'training'>,
 ): Target[] {
   const { evaluators, dataset: name } = round.spec
@@ -222,7 +222,7 @@ function listModelNotes(compiled: Training | { readonly problem: string }): read
 }
 
 function listDataSettings(
-  { dataset, evaluation, task, training }: FederatedRoundSpec,
+  { dataset, evaluation, task, training }: EffectiveSpec,
   model: Target['model'],
 ): unknown[] {
   return [dataset, model?.metadata, evaluation, task?.type, training?.loss]

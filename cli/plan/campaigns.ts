@@ -1,6 +1,6 @@
 // Plans each campaign of a folder. A campaign whose model is missing or unusable does not hide the others.
 import type { ModelSize } from '#crds/estimate/bytes.ts'
-import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import type { EffectiveSpec } from '#crds/federated-round/effective.ts'
 import { getZoneDeadline, getZoneSettings } from '#crds/federated-round/hierarchy.ts'
 import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import type { TaskName } from '#federation/campaign-types.ts'
@@ -24,6 +24,7 @@ import { observeStart } from '#start-check/observe.ts'
 import { ModelError } from '#training/errors.ts'
 import { listPrivacyConflicts } from '../check/privacy.ts'
 import { planProfile, type ProfilePlan } from './estimates.ts'
+import { getTraining } from '#crds/federated-round/training.ts'
 
 export interface CampaignPlan {
   readonly namespace: string
@@ -63,7 +64,7 @@ export async function planCampaigns(path: string): Promise<CampaignPlan[]> {
   return plans
 }
 
-async function planCampaign(folder: Folder, campaign: Manifest<FederatedRoundSpec>): Promise<CampaignPlan> {
+async function planCampaign(folder: Folder, campaign: Manifest<EffectiveSpec>): Promise<CampaignPlan> {
   const { metadata, spec } = campaign
   const { namespace = 'default', name } = metadata
   const { linkFraction } = spec.transfer
@@ -95,7 +96,7 @@ async function planCampaign(folder: Folder, campaign: Manifest<FederatedRoundSpe
 
 /** The number of nodes is known only if participants.perRound limits it. */
 function planNoise(
-  spec: FederatedRoundSpec,
+  spec: EffectiveSpec,
   measured: { model: ModelSize; warnings: readonly string[] },
 ): Pick<CampaignPlan, 'noise' | 'stepsPerRound' | 'warnings'> {
   const parameters = measured.model.trainableBytes / 4
@@ -104,7 +105,7 @@ function planNoise(
   const own = [drowning, checkMaskingRange(spec)].flatMap((text) => (text ? `warning: ${text}` : []))
   const warnings = [...measured.warnings, ...own]
   const { rows } = { ...spec.privacy?.guarantee }
-  const steps = rows && spec.training && getSampling({ ...spec.training, ...rows }).stepsPerRound
+  const steps = rows && getSampling({ ...getTraining(spec), ...rows }).stepsPerRound
   return {
     ...(noise && { noise }),
     ...(steps && { stepsPerRound: steps }),
@@ -112,14 +113,14 @@ function planNoise(
   }
 }
 
-function getNodeDeadline({ hierarchy, completion }: FederatedRoundSpec): number {
+function getNodeDeadline({ hierarchy, completion }: EffectiveSpec): number {
   const zones = getZoneSettings(hierarchy)
   return zones ? getZoneDeadline(zones, completion.deadlineSeconds) : completion.deadlineSeconds
 }
 
 async function findModelSize(
   { found, others, place, path }: Folder,
-  campaign: Manifest<FederatedRoundSpec>,
+  campaign: Manifest<EffectiveSpec>,
 ): Promise<{ model: ModelSize; warnings: readonly string[] } | undefined> {
   const model = findCampaignModel(found, campaign)
   if (!model) return undefined

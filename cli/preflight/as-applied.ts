@@ -3,11 +3,10 @@ import { GROUP } from '#crds/common/names.ts'
 import type { Schema } from '#crds/validation/schema.ts'
 import { getWritten } from '#local/folder/finding.ts'
 import { type KubeObject, resourceType } from '#operator/kube/types.ts'
-import { federatedRounds } from '#operator/runtime/custom-resources.ts'
+import { type FederatedRoundResource, federatedRounds } from '#operator/runtime/custom-resources.ts'
 import type { ClusterReader } from '../cluster/reader.ts'
-import type { Input } from './types.ts'
 
-type Template = Input['round']['spec']['template']
+type Template = FederatedRoundResource['spec']['template']
 
 interface Definition extends KubeObject {
   spec: { versions: { schema: { openAPIV3Schema: Schema } }[] }
@@ -22,13 +21,13 @@ const definitions = resourceType<Definition>({
 const UNKNOWN_DEFAULT = "the chart's training.defaultMemoryLimit is ignored, because you cannot read the CRDs"
 
 export async function asApplied(
-  given: Input['round'],
+  given: FederatedRoundResource,
   reader: ClusterReader,
-): Promise<Pick<Input, 'round' | 'notes'>> {
+): Promise<{ round: FederatedRoundResource; notes: string[] }> {
   const written = getWritten(given) as { spec: { template?: Partial<Template> } } | undefined
   if (!written) return { round: given, notes: [] }
   const stored = await reader.client.get(federatedRounds, given.metadata).catch(() => undefined)
-  const round = { ...given, status: stored?.status } as Input['round']
+  const round = { ...given, status: stored?.status } as FederatedRoundResource
   if (written.spec.template?.resources) return { round, notes: [] }
   const resources = await readDefaultResources(reader)
   if (!resources) return { round, notes: [UNKNOWN_DEFAULT] }

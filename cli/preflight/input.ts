@@ -13,9 +13,11 @@ import { findLocalModel } from '../check/local-model.ts'
 import type { ClusterReader as Reader } from '../cluster/reader.ts'
 import { asApplied } from './as-applied.ts'
 import type { Input } from './types.ts'
+import { resolveRound } from '#local/folder/resolve-round.ts'
 
 const CAMPAIGN_NAME = /^(?:fr\/)?(?!.*\.(?:ya?ml|json)$)([\w.-]+)$/
-export const isCampaign = (each: KubeObject): each is Input['round'] => each.kind === 'FederatedRound'
+export const isCampaign = (each: KubeObject): each is kinds.FederatedRoundResource =>
+  each.kind === 'FederatedRound'
 
 /** Returns the objects in the files, or the named campaign. */
 export async function readObjects(paths: readonly string[], reader: Reader): Promise<KubeObject[]> {
@@ -38,7 +40,7 @@ async function fetchObject<T extends KubeObject>(reader: Reader, type: ResourceT
 }
 
 export async function resolveInput(
-  campaign: Input['round'],
+  campaign: kinds.FederatedRoundResource,
   objects: KubeObject[],
   reader: Reader,
 ): Promise<Input> {
@@ -63,7 +65,7 @@ export async function resolveInput(
     problem && 'you may not list the PrivacyBudgets',
   ].find(Boolean)
   return {
-    round,
+    round: resolveRound(round, { models: model ? [model] : [], profiles }),
     profiles,
     model,
     protection,

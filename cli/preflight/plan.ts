@@ -5,7 +5,7 @@ import { formatCommand } from '#local/folder/trainers.ts'
 import { assessSituation } from '#operator/federated-round/situation.ts'
 import { namespaces, type Node } from '#operator/kube/resources.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
-import { hasEnded, toObserved } from '#operator/runtime/views.ts'
+import { hasEnded, toCampaign } from '#operator/runtime/views.ts'
 import { checkModel } from '#start-check/check-model.ts'
 import { isBlocker } from '#start-check/finding.ts'
 import type { CompiledLocally } from '#start-check/model.ts'
@@ -22,7 +22,7 @@ export async function planProbes(input: Input, nodes: Node[] | undefined, sessio
   const { reader, now, ...shared } = session
   const round = { ...input.round, spec: { ...input.round.spec, suspend: false } }
   const { findings, compiled } = await checkManifests({ ...input, round }, nodes, now)
-  const campaign = toObserved(round)
+  const campaign = toCampaign(round, round.spec)
   const level = await reader.client.get(namespaces, { name: campaign.namespace }).then(
     (found) => (found ? found.metadata.labels?.['pod-security.kubernetes.io/enforce'] : 'Absent'),
     () => undefined,

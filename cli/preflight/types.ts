@@ -8,6 +8,7 @@ import type { Node } from '#operator/kube/resources.ts'
 import type { EdgeModelResource, FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 import type { FederatedRound } from '#operator/runtime/types.ts'
 import type { ClusterReader } from '../cluster/reader.ts'
+import type { EffectiveSpec } from '#crds/federated-round/effective.ts'
 
 /** Has only the namespace `system` if the caller may not read it. */
 export type Installation = { system: string } & Partial<{ settings: PodSettings; readingsDir: string }> &
@@ -22,7 +23,7 @@ export interface Session extends Installation {
 }
 
 export interface Input extends Pick<CampaignFolder, 'profiles'> {
-  readonly round: FederatedRoundResource
+  readonly round: FederatedRoundResource & { spec: EffectiveSpec }
   readonly model: EdgeModelResource | undefined
   readonly sources: Pick<CampaignFolder, 'configMaps' | 'downloads'> | undefined
   /** How to create the model's ConfigMap, if neither the cluster nor the manifests have it. */

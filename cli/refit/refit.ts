@@ -9,6 +9,8 @@ import { suggestNames } from '#util/text/close-matches.ts'
 import { ClusterReader, type ReaderFlags } from '../cluster/reader.ts'
 import { parseTarget } from '../cluster/target.ts'
 import { print, printNote } from '../output/print.ts'
+import { getEffectiveSpec } from '#crds/federated-round/effective.ts'
+import { hasOldDefaults, inheritDefaults } from '#crds/federated-round/old-defaults.ts'
 
 export async function printRefit(text: string, flags: ReaderFlags): Promise<void> {
   const { name: original } = parseTarget(text)
@@ -19,7 +21,8 @@ export async function printRefit(text: string, flags: ReaderFlags): Promise<void
   const campaign = all[names.indexOf(original)]
   if (!campaign)
     throw new Error(`no FederatedRound ${original} in namespace ${namespace}${suggestNames(original, names)}`)
-  const { spec, status = {}, metadata } = campaign
+  const { status = {}, metadata } = campaign
+  const spec = getEffectiveSpec(campaign)
   const obstacle = findRefitObstacle(spec, status.evaluation?.anomalyThreshold !== undefined)
   if (obstacle !== undefined) throw new Error(`${original} cannot have a refit, because ${obstacle}`)
   if (status.phase !== 'Completed')
@@ -45,7 +48,11 @@ export async function printRefit(text: string, flags: ReaderFlags): Promise<void
     metadata: {
       name,
       namespace,
-      annotations: { [REFIT_ANNOTATION]: original, [PURPOSE_ANNOTATION]: purpose },
+      annotations: {
+        [REFIT_ANNOTATION]: original,
+        [PURPOSE_ANNOTATION]: purpose,
+        ...inheritDefaults(hasOldDefaults(campaign)),
+      },
     },
     spec: buildRefitSpec(spec, status),
   }

@@ -8,6 +8,7 @@ import { toKey } from '#operator/kube/types.ts'
 import { type FederatedRoundResource, federatedRounds } from '#operator/runtime/custom-resources.ts'
 import { getCandidates } from '#simulation/candidates.ts'
 import type { LocalCampaign } from './local-campaign.ts'
+import { getReportedQuorum } from '#crds/federated-round/quorum.ts'
 
 const DATA_FAILURES = ['DatasetUnreadable', 'DatasetMismatch', 'DatasetTooSmall', 'DatasetNotProtected']
 
@@ -45,13 +46,13 @@ export function shortenWait(
   isStatic: boolean,
 ): { field: string; spec: Partial<FederatedRoundSpec> } | undefined {
   const { completion, participants } = campaign.spec
+  const quorum = getReportedQuorum(campaign)
   const { reason } = findCondition(campaign, 'Progressing') ?? {}
-  if (findCondition(campaign, 'Ready')?.reason === 'NotEnoughNodes' && nodes < completion.minUpdates)
+  if (findCondition(campaign, 'Ready')?.reason === 'NotEnoughNodes' && nodes < quorum)
     return { field: 'startDeadlineSeconds', spec: { startDeadlineSeconds: 1 } }
   // Every attempt has the same seed. With perRound, a node may have diverged in an earlier round instead.
   const recurring = [...DATA_FAILURES, ...(participants.perRound === undefined ? ['TrainingDiverged'] : [])]
   const failed = campaign.status?.participants?.filter((node) => recurring.includes(node.reason)) ?? []
-  if (reason !== 'RetryingRound' || !isStatic || nodes - failed.length >= completion.minUpdates)
-    return undefined
+  if (reason !== 'RetryingRound' || !isStatic || nodes - failed.length >= quorum) return undefined
   return { field: 'completion.maxAttempts', spec: { completion: { ...completion, maxAttempts: 1 } } }
 }

@@ -90,7 +90,7 @@ describe('tributary run', () => {
       {
         ...RARE_CLASS,
         model: { ...RARE_CLASS.model, inputs: [x(8, 2)] },
-        rounds: { equal: train('SoftmaxCrossEntropy', 0.3) },
+        rounds: { equal: { ...train('SoftmaxCrossEntropy', 0.3), completion: { minUpdates: 1 } } },
         files: {
           'data/b/samples.csv': 'p,q,label\n',
           'data/c/samples.csv': 'p,q,label\n1,1,ok\n',

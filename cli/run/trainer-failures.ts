@@ -7,6 +7,7 @@ import { escapeControlChars } from '#local/folder/escape.ts'
 import type { TrainerRecord } from '#local/pods/trainers.ts'
 import { getPodName } from '#operator/federated-round/participants/participants.ts'
 import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
+import { getReportedQuorum } from '#crds/federated-round/quorum.ts'
 
 type Campaign = Pick<FederatedRoundResource, 'metadata' | 'spec' | 'status'>
 
@@ -28,7 +29,7 @@ export function cannotStart(
       exits.length >= EXITS_OF_BROKEN_TRAINER ||
       failed.some((each) => each.node === node && FAILED_TASK.includes(each.reason)),
   ).length
-  return broken > 0 && own.length - broken < spec.completion.minUpdates
+  return broken > 0 && own.length - broken < getReportedQuorum({ spec, status })
 }
 
 /** Returns a function that shows each crash-looping trainer once, while the campaign goes on without it. */
@@ -53,7 +54,7 @@ export function createCrashLoopReporter(
 /** Takes the place of the conditions, which may not know of the failure yet. */
 export function formatCannotStart({ metadata, spec, status }: Campaign): string {
   return [
-    `\nFederatedRound ${metadata.name} cannot finish its first round: fewer trainers work than completion.minUpdates, which is ${spec.completion.minUpdates}.`,
+    `\nFederatedRound ${metadata.name} cannot finish its first round: fewer trainers work than completion.minUpdates, which is ${getReportedQuorum({ spec, status })}.`,
     ...(status?.participants ?? []).map(({ node, reason, message }) => `${node}: ${reason}: ${message}`),
   ].join('\n')
 }

@@ -12,10 +12,11 @@ import { MAX_SPEC_BYTES, measureJson, RECORD_FORMAT_VERSION } from './limits.ts'
 import { toRecordedSpec } from './recorded-spec.ts'
 import { rankRounds, toBestDetails, toRecordedScores, toRecordedStatistics, type Best } from './results.ts'
 import { thinRounds } from './thinning.ts'
+import { getEffectiveSpec, type StoredCampaign } from '../federated-round/effective.ts'
 
 /** A FederatedRound. */
 export interface RecordedCampaign {
-  readonly metadata: {
+  readonly metadata: StoredCampaign['metadata'] & {
     readonly name: string
     readonly uid?: string | undefined
     readonly labels?: Readonly<Record<string, string>> | undefined
@@ -73,10 +74,11 @@ export function closeRecord(previous: CampaignRecordSpec, progress: Progress): C
 }
 
 function describeCampaign(
-  { metadata, spec }: RecordedCampaign,
+  campaign: RecordedCampaign,
   nowMs: number,
   previous: CampaignRecordSpec | undefined,
 ): CampaignRecordSpec['campaign'] {
+  const { metadata, spec } = campaign
   const { uid = '', creationTimestamp: createdAt = toTime(nowMs) } = metadata
   const copyOf = metadata.labels?.[COPY_OF_LABEL]
   const original = previous?.campaign ?? { uid, createdAt }
@@ -89,7 +91,7 @@ function describeCampaign(
       model: spec.modelRef?.name,
       copyOf: copyOf === '' ? undefined : copyOf,
     }),
-    ...toRecordedSpec(spec),
+    ...toRecordedSpec(getEffectiveSpec(campaign)),
   }
 }
 

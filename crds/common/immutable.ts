@@ -1,26 +1,56 @@
-// Builds the CEL rules for immutable fields. The API server compares them after it has filled in the defaults. No rule
-// reads the status or has an exception, so the rules accept the revert of every edit that they accept.
+// Builds the CEL rules for immutable fields. The API server compares them after it has filled in the defaults. The
+// rules accept the revert of every edit that they accept.
 import type { Schema } from '../validation/schema.ts'
 import { type Rule, rule } from './rules.ts'
+
+/** Defaults that an earlier CRD stored. They may be removed and added, because they apply either way. */
+export interface FormerDefaults {
+  /** CEL: the object is of that time. This must not change. */
+  readonly when: string
+  /** By path in the spec. */
+  readonly values: Readonly<Record<string, string | number>>
+}
 
 /**
  * The rules apply to the whole object. They reject adding, changing and removing a field, or anything inside it.
  * @param fields paths in the spec, such as `hierarchy.type`; every object must have the parent of each
  */
-export function buildImmutableRules(kind: string, spec: Schema, fields: readonly string[] = []): Rule[] {
+export function buildImmutableRules(
+  kind: string,
+  spec: Schema,
+  fields: readonly string[] = [],
+  former?: FormerDefaults,
+): Rule[] {
   return fields.map((field) => {
     const now = `self.spec.${field}`
     const before = `oldSelf.spec.${field}`
     const schema = field.split('.').reduce((parent, name) => parent.properties?.[name] ?? {}, spec)
-    const comparisons = [(value: string) => value, ...listOrders(schema)].map(
-      (project) => `${project(now)} == ${project(before)}`,
-    )
+    const loosely = former && compareExcept(former.values, schema, field)
+    const comparisons = [
+      loosely ? `(${now} == ${before} || (${former.when} && ${loosely}))` : `${now} == ${before}`,
+      ...listOrders(schema).map((project) => `${project(now)} == ${project(before)}`),
+    ]
     return rule(
       `(has(${now}) && has(${before}) && ${comparisons.join(' && ')}) || (!has(${now}) && !has(${before}))`,
       `${field} cannot be changed: create another ${kind}`,
       { fieldPath: `.spec.${field}` },
     )
   })
+}
+
+/** Compares an object field by field, with the defaults filled in. Undefined if none of them is inside it. */
+function compareExcept(defaults: FormerDefaults['values'], schema: Schema, path: string): string | undefined {
+  if (!Object.keys(defaults).some((each) => each.startsWith(`${path}.`))) return undefined
+  const comparisons = Object.entries(schema.properties ?? {}).map(([name, inner]) => {
+    const field = `${path}.${name}`
+    const now = `self.spec.${field}`
+    const before = `oldSelf.spec.${field}`
+    const fill = (value: string): string => `(has(${value}) ? ${value} : ${JSON.stringify(defaults[field])})`
+    if (field in defaults) return `${fill(now)} == ${fill(before)}`
+    const equal = compareExcept(defaults, inner, field) ?? `${now} == ${before}`
+    return `(has(${now}) ? has(${before}) && ${equal} : !has(${before}))`
+  })
+  return comparisons.join(' && ')
 }
 
 /** Takes a CEL expression, and returns one for a part of its value. */

@@ -38,6 +38,9 @@ export const RETRAINS_ANNOTATION = `${GROUP}/retrains`
  */
 export const REFIT_ANNOTATION = `${GROUP}/refit-of`
 
+/** On a retraining, or a restored FederatedRound: the release whose defaults its original began with. */
+export const DEFAULTS_ANNOTATION = `${GROUP}/defaults-of`
+
 /** On a FederatedRound: why the center runs it, for the owners of sites. */
 export const PURPOSE_ANNOTATION = `${GROUP}/purpose`
 

@@ -14,6 +14,7 @@ import {
   typesWithMember,
 } from '../common/unions.ts'
 import { celList, rule, validations, type Rule } from '../common/rules.ts'
+import { AND_PER_ROUND, QUORUM_LIMIT } from './completion.ts'
 
 /** Types that have defaults come first. The API server reports errors in the order of this list. */
 const inOrder = typesWithMember(STRATEGIES).toSorted(
@@ -53,7 +54,6 @@ export const Aggregation = z
 
 const strategy = 'self.aggregation.strategy'
 export const strategyType = `${strategy}.type`
-const quorum = 'self.completion.minUpdates'
 const buffer = `${strategy}.fedBuff`
 
 /** Requires the quorum to be at least the strategy's minimum number of updates. */
@@ -61,8 +61,8 @@ function quorumRule(type: string, bound: CountBound): Rule {
   const member = `${strategy}.${memberName(type)}`
   const needed = formatBound(bound, (parameter) => `${member}.${parameter}`)
   return rule(
-    `${strategyType} != '${type}' || !has(${member}) || ${quorum} >= ${needed}`,
-    `completion.minUpdates is too low for ${type}: it needs at least ${formatBound(bound)} updates`,
+    `${strategyType} != '${type}' || !has(${member}) || ${QUORUM_LIMIT} >= ${needed}`,
+    `completion.minUpdates is too low for ${type}: it needs at least ${formatBound(bound)} updates${AND_PER_ROUND}`,
     { fieldPath: '.completion.minUpdates' },
   )
 }
@@ -85,7 +85,7 @@ export const aggregationRules: Rule[] = [
     { fieldPath: '.participants.perRound', value: strategyType },
   ),
   rule(
-    `${strategyType} != 'FedBuff' || !has(${buffer}) || ${quorum} <= ${buffer}.bufferSize`,
+    `${strategyType} != 'FedBuff' || !has(${buffer}) || !has(self.completion.minUpdates) || self.completion.minUpdates <= ${buffer}.bufferSize`,
     'completion.minUpdates is too high for FedBuff: a round closes with fedBuff.bufferSize updates',
     { fieldPath: '.completion.minUpdates' },
   ),

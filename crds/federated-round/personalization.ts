@@ -4,16 +4,17 @@ import { PERSONALIZATIONS } from '#training/configuration.ts'
 import { describeTypes, memberRules, memberSchemas, typeEnum } from '../common/unions.ts'
 import { rule, type Rule, validations } from '../common/rules.ts'
 
+export const SERVED_MODELS = ['Global', 'Personalized'] as const
+
 export const Personalization = z
   .object({
     type: typeEnum(PERSONALIZATIONS).describe(describeTypes(PERSONALIZATIONS)),
     ...memberSchemas(PERSONALIZATIONS),
-    // No default: it would change the spec digest of existing campaigns.
     serve: z
-      .enum(['Global', 'Personalized'])
+      .enum(SERVED_MODELS)
       .optional()
       .describe(
-        "Which model the agents serve for this campaign's versions. Global (the default): the published file. Personalized: each agent inserts its node's own parameters into the published file. These parameters never leave the node. A node that has none serves the global model.",
+        "Which model the agents serve for this campaign's versions. Global: the published file. Personalized: each agent inserts its node's own parameters into the published file. These parameters never leave the node. A node that has none serves the global model. Default: Personalized for LocalParameters, and Global for Ditto.",
       ),
   })
   .meta(validations(...memberRules(PERSONALIZATIONS)))

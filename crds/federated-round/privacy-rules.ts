@@ -4,6 +4,7 @@ import { MEAN_METRICS } from '#federation/metrics/settings.ts'
 import { celList, rule, type Rule } from '../common/rules.ts'
 import { acceptsSums, strategyType } from './aggregation.ts'
 import { IS_BUILTIN, USES_CONTAINER } from './trainer.ts'
+import { AND_PER_ROUND, QUORUM_LIMIT } from './completion.ts'
 
 /** The field to report, the CEL expression that must hold, the message, and the CEL expression of the value. */
 type Requirement = readonly [field: string, holds: string, message: string, value?: string]
@@ -143,7 +144,7 @@ const ROWS: readonly Requirement[] = [
   [
     'evaluation.split',
     // A finished campaign with minRows may have Tail, and must be restorable.
-    `self.evaluation.split == 'Random' || (!${HAS_RATE} && self.evaluation.split == 'Tail')`,
+    `!has(self.evaluation.split) || self.evaluation.split == 'Random' || (!${HAS_RATE} && self.evaluation.split == 'Tail')`,
     'with this split, one row can decide whether others are held out, which rows.samplingRate does not cover: use Random; with rows.groupBy it keeps groups whole',
     'self.evaluation.split',
   ],
@@ -189,8 +190,8 @@ const SECURE_AGGREGATION: readonly Requirement[] = [
   ],
   [
     'completion.minUpdates',
-    `self.completion.minUpdates >= ${masking}.minMembers`,
-    'completion.minUpdates must be at least privacy.secureAggregation.minMembers (default 5), or a round could start without enough nodes for a group',
+    `${QUORUM_LIMIT} >= ${masking}.minMembers`,
+    `completion.minUpdates must be at least privacy.secureAggregation.minMembers (default 5), or a round could start without enough nodes for a group${AND_PER_ROUND}`,
   ],
   [
     'aggregation.maxSamples',

@@ -4,18 +4,20 @@ import { type CampaignType, findType } from '#federation/campaign-types.ts'
 import type { FederatedRoundSpec } from './federated-round.ts'
 import type { ContainerTrainer } from './trainer.ts'
 import { Trees } from './trees.ts'
+import type { EffectiveSpec } from './effective.ts'
+import type { FullTraining } from './training.ts'
 
-type With<Field extends keyof FederatedRoundSpec> = FederatedRoundSpec & {
+type With<Field extends keyof FederatedRoundSpec> = {
   [Key in Field]: NonNullable<FederatedRoundSpec[Key]>
 }
 
 /** The spec of a campaign that trains. */
-export type TrainingSpec = With<'modelRef' | 'rounds'>
+export type TrainingSpec = FederatedRoundSpec & With<'modelRef' | 'rounds'>
 
-type Training = NonNullable<FederatedRoundSpec['training']>
-
-/** The spec of a campaign that trains with the built-in engine. */
-export type BuiltinSpec = TrainingSpec & { training: Training & { loss: NonNullable<Training['loss']> } }
+/** The effective spec of a campaign that trains with the built-in engine. */
+export type BuiltinSpec = TrainingSpec & {
+  training: FullTraining & { loss: NonNullable<FullTraining['loss']> }
+}
 
 export function getCampaignType({
   task,
@@ -25,7 +27,7 @@ export function getCampaignType({
 }
 
 /** Such a campaign names a model and a number of rounds. */
-export const publishesModel = (spec: FederatedRoundSpec): spec is TrainingSpec =>
+export const publishesModel = <Spec extends FederatedRoundSpec>(spec: Spec): spec is Spec & TrainingSpec =>
   getCampaignType(spec).publishes
 
 /** For code that reads the settings of the built-in engine's training, such as its optimizer. */
@@ -92,7 +94,7 @@ export function listProfileNames({
 }
 
 /** The spec as the evaluators follow it: they read their own data set whole, and nothing protects it. */
-export function getEvaluatorSpec(spec: FederatedRoundSpec): FederatedRoundSpec | undefined {
+export function getEvaluatorSpec(spec: FederatedRoundSpec): EffectiveSpec | undefined {
   const { evaluators, privacy: _privacy, training, ...shared } = spec
   return (
     evaluators && {

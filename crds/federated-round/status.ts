@@ -12,6 +12,7 @@ import { StatisticsStatus } from './statistics.ts'
 import { SurveyStatus } from './survey.ts'
 import { RejectionsStatus } from './rejections.ts'
 import { EvaluatorsStatus } from './evaluators.ts'
+import { Settings } from './settings-status.ts'
 
 const AttentionNeeded = z.object({
   node: z.string().max(253).describe('Name of the node.'),
@@ -92,6 +93,7 @@ export const FederatedRoundStatus = z
     task: z.string().max(32).optional().describe('spec.task.type. Omitted for Training.'),
     phase: z.string().max(32).optional().describe('One-word summary of the conditions.'),
     attention: Attention,
+    settings: Settings.optional(),
     round: z.int().min(0).optional().describe('Current or last round; 0 before the first.'),
     rounds: z.int().min(0).optional().describe('spec.rounds, for the ROUND column.'),
     roundProgress: z.string().max(32).optional().describe('ROUND column: current and total rounds.'),

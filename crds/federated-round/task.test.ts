@@ -8,6 +8,6 @@ describe('a manifest without newer fields', () => {
     const spec = FederatedRoundSpec.parse(minimalRound({ until: { metric: 'loss', atMost: 1 } }).spec)
     expect(spec).not.toHaveProperty('task')
     expect(spec.until).toStrictEqual({ metric: 'loss', atMost: 1 })
-    expect(spec.evaluation).toStrictEqual({ holdoutFraction: 0.2, split: 'Tail', deadlineSeconds: 120 })
+    expect(spec.evaluation).toStrictEqual({ holdoutFraction: 0.2, deadlineSeconds: 120 })
   })
 })

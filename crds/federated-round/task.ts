@@ -4,7 +4,7 @@ import { type TaskName, TASK_NAMES } from '#federation/campaign-types.ts'
 import { memberRequiresType, typeRequiresMember } from '../common/unions.ts'
 import { required, rule, validations, type Rule } from '../common/rules.ts'
 import { StatisticsTask } from './statistics.ts'
-import { USES_CONTAINER } from './trainer.ts'
+import { IS_DEFAULT } from './training.ts'
 
 const TaskType = z.enum(TASK_NAMES)
 
@@ -52,7 +52,7 @@ const UNUSED_WITHOUT_TRAINING: UnusedFields = {
   'transfer.upload': "self.transfer.upload.codec.type == 'Float32'",
   'transfer.download': "self.transfer.download.type == 'Full'",
   'evaluation.holdoutFraction': 'self.evaluation.holdoutFraction == 0.2',
-  'evaluation.split': "self.evaluation.split == 'Tail'",
+  'evaluation.split': IS_DEFAULT.split,
   'evaluation.deadlineSeconds': 'self.evaluation.deadlineSeconds == 120',
   'participants.overProvision': '!has(self.participants.overProvision)',
   'participants.selection': '!has(self.participants.selection)',
@@ -66,10 +66,9 @@ const UNUSED_BY_STATISTICS: UnusedFields = {
 }
 
 const TRAINING_UNUSED_BY_EVALUATION: UnusedFields = {
-  optimizer:
-    "self.training.optimizer.type == 'SGD' && self.training.optimizer.learningRate == 0.01 && !has(self.training.optimizer.sgd)",
+  optimizer: IS_DEFAULT.optimizer,
   schedule: "self.training.schedule.type == 'Constant' && self.training.schedule.warmupRounds == 0",
-  epochs: 'self.training.epochs == 1',
+  epochs: IS_DEFAULT.epochs,
   ...Object.fromEntries(
     [
       'classWeights',
@@ -96,7 +95,6 @@ function rejectFields(fields: UnusedFields, exempt: string, prefix = ''): Rule[]
 export const taskRules: Rule[] = [
   required('modelRef', `!(${isNot('Statistics')})`, 'only task.type Statistics needs no modelRef'),
   required('rounds', `!(${trains('self')})`, 'a campaign that trains needs rounds'),
-  required('training', `!(${trains('self')}) || ${USES_CONTAINER}`, 'a campaign that trains needs training'),
   ...rejectFields(UNUSED_WITHOUT_TRAINING, trains('self')),
   ...rejectFields(UNUSED_BY_STATISTICS, isNot('Statistics')),
   ...rejectFields(

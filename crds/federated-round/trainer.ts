@@ -12,9 +12,10 @@ import {
   METRIC_NAME,
 } from '#federation/trainer/settings.ts'
 import { ResourceRequirements } from '../common/kubernetes.ts'
-import { celList, patternString, required, rule, seconds, validations, type Rule } from '../common/rules.ts'
+import { celList, patternString, rule, seconds, validations, type Rule } from '../common/rules.ts'
 import { memberRequiresType, typeRequiresMember } from '../common/unions.ts'
 import { Trees } from './trees.ts'
+import { IS_DEFAULT } from './training.ts'
 
 export const AnyMetricName = patternString(
   METRIC_NAME,
@@ -177,13 +178,14 @@ const NOT_RECEIVED: readonly (readonly [field: string, isUnset: string, remedy: 
   ['training.threads', '!has(self.training) || self.training.threads == 1', IN_THE_TRAINER],
   ['personalization', '!has(self.personalization)', "keep personal parameters in the trainer's local state"],
   ['evaluation.holdoutFraction', 'self.evaluation.holdoutFraction == 0.2', 'it holds out samples itself'],
-  ['evaluation.split', "self.evaluation.split == 'Tail'", 'it holds out samples itself'],
+  ['evaluation.split', IS_DEFAULT.split, 'it holds out samples itself'],
 ]
+
+const HAS_RATE = 'has(self.training) && has(self.training.optimizer.learningRate)'
 
 const COMPILED_STRATEGIES = Object.entries(STRATEGIES).flatMap(([type, row]) => (row.objective ? [type] : []))
 
 export const trainerRules: Rule[] = [
-  required('training.loss', `!has(self.training) || ${USES_CONTAINER}`, 'the built-in engine needs a loss'),
   ...NOT_RECEIVED.map(([field, isUnset, remedy]) =>
     rule(
       `${IS_BUILTIN} || (${isUnset})`,
@@ -204,7 +206,12 @@ export const trainerRules: Rule[] = [
     { fieldPath: '.trainer' },
   ),
   rule(
-    `${IS_BUILTIN} || self.aggregation.strategy.type != 'QFedAvg' || (has(self.training) && ${declaresMetric("'loss'")})`,
+    `${IS_BUILTIN} || !has(self.training) || ${HAS_RATE} || (self.training.schedule.type == 'Constant' && self.training.schedule.warmupRounds == 0)`,
+    "a schedule cannot change a trainer's own learning rate: set training.optimizer.learningRate",
+    { fieldPath: '.training.schedule' },
+  ),
+  rule(
+    `${IS_BUILTIN} || self.aggregation.strategy.type != 'QFedAvg' || (${HAS_RATE} && ${declaresMetric("'loss'")})`,
     "QFedAvg needs the trainer's learning rate and loss: set training.optimizer.learningRate, and declare a metric that is reported as loss",
     { fieldPath: '.aggregation.strategy.type' },
   ),

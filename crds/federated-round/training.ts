@@ -8,11 +8,25 @@ import { Quantity } from '../common/kubernetes.ts'
 import { describeTypes, memberRules, memberSchemas, typeEnum } from '../common/unions.ts'
 import { Augmentation } from './augmentation.ts'
 import { rule, seconds, validations } from '../common/rules.ts'
+import { TRAINING_DEFAULTS as DEFAULTS } from '#federation/trainer/settings.ts'
+
+const isUnsetOr = (path: string, value: number | string): string =>
+  `(!has(self.${path}) || self.${path} == ${value})`
+
+/** CEL, for campaigns that do not use a field. Stored specs may have its default, and so may effective ones. */
+export const IS_DEFAULT = {
+  optimizer: `self.training.optimizer.type == 'SGD' && ${isUnsetOr('training.optimizer.learningRate', DEFAULTS.learningRate)} && !has(self.training.optimizer.sgd)`,
+  epochs: isUnsetOr('training.epochs', DEFAULTS.epochs),
+  batchSize: isUnsetOr('training.batchSize', DEFAULTS.batchSize),
+  split: isUnsetOr('evaluation.split', "'Tail'"),
+}
 
 const Loss = z
   .object({ type: typeEnum(LOSSES).describe(describeTypes(LOSSES)), ...memberSchemas(LOSSES) })
   .meta(validations(...memberRules(LOSSES)))
-  .describe('Loss function, averaged over the samples of a batch. Required unless trainer.type is Container.')
+  .describe(
+    "Loss function, averaged over the samples of a batch. Default: SoftmaxCrossEntropy if the EdgeModel's output has classes or below, and MeanSquaredError if it has a scale, reconstruct or holds: Values. For other outputs, a campaign that trains without a container trainer must set it.",
+  )
 
 const Optimizer = z
   .object({
@@ -21,7 +35,12 @@ const Optimizer = z
       .describe(
         `SGD, Adam (Kingma and Ba 2015), AdamW (Loshchilov and Hutter 2019), Adagrad (Duchi et al. 2011) and RMSProp follow torch.optim; ${describeTypes(OPTIMIZERS)}`,
       ),
-    learningRate: z.number().gt(0).max(1000).default(0.01).describe('Step size.'),
+    learningRate: z
+      .number()
+      .gt(0)
+      .max(1000)
+      .optional()
+      .describe(`Step size. Default: ${DEFAULTS.learningRate}.`),
     ...memberSchemas(OPTIMIZERS),
   })
   .meta(validations(...memberRules(OPTIMIZERS)))
@@ -51,9 +70,9 @@ export const Training = z
       .int()
       .min(1)
       .max(1000)
-      .default(1)
+      .optional()
       .describe(
-        "Number of passes over a node's training samples in each round. With a privacy guarantee of type Rows, one pass is 1 / samplingRate steps.",
+        `Number of passes over a node's training samples in each round. With a privacy guarantee of type Rows, one pass is 1 / samplingRate steps. Default: ${DEFAULTS.epochs}.`,
       ),
     classWeights: z
       .enum(['Equal', 'Balanced', 'SquareRoot'])
@@ -70,7 +89,9 @@ export const Training = z
     augmentation: Augmentation.optional(),
     gradientClipping: z
       .object(GradientClipping.shape)
-      .describe('Clips the gradient of each step.')
+      .describe(
+        'Clips the gradient of each step, so that a few absurd readings cannot spoil the model. A maximum of 1e9 turns it off. Default: Norm 5 for classes and for scaled labels, but none for images, audio, adapters or a Rows guarantee. With SGD and unscaled inputs, the default maximum is at least 0.05 / learningRate.',
+      )
       .optional(),
     output: z
       .string()
@@ -102,9 +123,9 @@ export const Training = z
       .int()
       .min(1)
       .max(65536)
-      .default(32)
+      .optional()
       .describe(
-        'Samples per optimizer step. With privacy.guarantee.rows.samplingRate, batches vary in size, and each step divides the sum of its gradients by batchSize. In that case, set batchSize to the expected size of a batch: 150 if samplingRate is 0.15 and an average node has 1,000 training samples (or groups).',
+        `Samples per optimizer step. With privacy.guarantee.rows.samplingRate, batches vary in size, and each step divides the sum of its gradients by batchSize. In that case, set batchSize to the expected size of a batch: 150 if samplingRate is 0.15 and an average node has 1,000 training samples (or groups). Default: ${DEFAULTS.batchSize}.`,
       ),
     threads: z
       .int()
@@ -136,8 +157,30 @@ export const Training = z
     ),
   )
   .describe(
-    "Settings for training on the nodes. Required to train with the built-in engine. A container trainer receives only loss, optimizer, epochs, batchSize, seed and the round's learning rate. With task.type Evaluation, you may set only loss, output, batchSize, threads and seed. Immutable.",
+    "Settings for training on the nodes. A container trainer receives only loss, optimizer, epochs, batchSize, seed and the round's learning rate. A Flower app or NVFlare client keeps its own value for each that you leave out. With task.type Evaluation, you may set only loss, output, batchSize, threads and seed. Immutable.",
   )
+
+type Written = z.output<typeof Training>
+export type FullTraining = Written & {
+  optimizer: { learningRate: number }
+  epochs: number
+  batchSize: number
+}
+
+const UNWRITTEN = Training.parse({})
+
+/** Adds the defaults that the API server must not store, because a container trainer has its own. */
+export function getTraining({ training = UNWRITTEN }: { training?: Written | undefined }): FullTraining {
+  const { optimizer, epochs = DEFAULTS.epochs, batchSize = DEFAULTS.batchSize } = training
+  const { type, learningRate = DEFAULTS.learningRate, ...members } = optimizer
+  return { ...training, optimizer: { type, learningRate, ...members }, epochs, batchSize }
+}
+
+/** The settings for which `getTraining` adds a default. None without spec.training, because a trainer then gets none. */
+export function listDefaulted({ training }: { training?: Written | undefined }): string[] {
+  const written = training && { ...training, ...training.optimizer }
+  return written ? Object.keys(DEFAULTS).filter((name) => !(name in written)) : []
+}
 
 export const hasClassWeights = (training: z.output<typeof Training> | undefined): boolean =>
   (training?.classWeights ?? 'Equal') !== 'Equal'
@@ -148,6 +191,9 @@ export function trainingWarnings(training: z.output<typeof Training> | undefined
     ? ['spec.training.storeClassWeights: it has no effect without classWeights; remove it']
     : []
 }
+
+export const SPLITS = ['Tail', 'Random', 'Stratified', 'Groups'] as const
+export type Split = (typeof SPLITS)[number]
 
 export const Evaluation = z
   .object({
@@ -160,10 +206,10 @@ export const Evaluation = z
         "Fraction of each node's samples held out from training, to evaluate the merged model after each round.",
       ),
     split: z
-      .enum(['Tail', 'Random', 'Stratified', 'Groups'])
-      .default('Tail')
+      .enum(SPLITS)
+      .optional()
       .describe(
-        "Which rows are held out. Tail: the last rows, or the newest if there is a time column. Time series need this split. Random: rows drawn with the seed. Stratified: like Random, but the same fraction of each class. Stratified needs one class label per sample. Random and Stratified do not work with windows or forecasts. Groups: whole groups, such as patients, drawn with the seed. Groups needs the data set's groupBy. Use Tail for sensors and for tables that are reread in each round. docs/kinds/deviceprofile.md#held-out-samples compares the splits.",
+        "Which rows are held out. Tail: the last rows, or the newest if there is a time column. Time series need this split. Random: rows drawn with the seed. Stratified: like Random, but the same fraction of each class. Stratified needs one class label per sample. Random and Stratified do not work with windows or forecasts. Groups: whole groups, such as patients, drawn with the seed. Groups needs the data set's groupBy. Default: Tail for times, windows, forecasts and growing data; Groups for other data with groupBy; otherwise Stratified if the EdgeModel lists classes, or Random. With a Rows guarantee, the default is Random. docs/kinds/deviceprofile.md#held-out-samples compares the splits.",
       ),
     metrics: z
       .array(MetricName)

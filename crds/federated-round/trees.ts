@@ -3,6 +3,8 @@ import * as z from 'zod'
 import { BOUNDS } from '#federation/privacy/settings.ts'
 import { MAX_TREE_ROUNDS, TREE_FIELDS, TREE_LOSSES } from '#federation/trees/settings.ts'
 import { celList, type Rule, rule, validations } from '../common/rules.ts'
+import { AND_PER_ROUND, QUORUM_LIMIT } from './completion.ts'
+import { IS_DEFAULT } from './training.ts'
 
 /** In a group of two, each member could subtract its own histograms from the sum. */
 const MIN_MEMBERS = 3
@@ -41,19 +43,13 @@ const inTraining = (holds: string): string => `!has(self.training) || (${holds})
 
 /** The API server fills in defaults before it runs rules, so a field with a default may only keep that value. */
 const UNUSED: readonly (readonly [field: string, isUnset: string, remedy?: string])[] = [
-  [
-    'training.optimizer',
-    inTraining(
-      "self.training.optimizer.type == 'SGD' && self.training.optimizer.learningRate == 0.01 && !has(self.training.optimizer.sgd)",
-    ),
-    '; trainer.trees has the learningRate',
-  ],
+  ['training.optimizer', inTraining(IS_DEFAULT.optimizer), '; trainer.trees has the learningRate'],
   [
     'training.schedule',
     inTraining("self.training.schedule.type == 'Constant' && self.training.schedule.warmupRounds == 0"),
   ],
-  ['training.epochs', inTraining('self.training.epochs == 1')],
-  ['training.batchSize', inTraining('self.training.batchSize == 32')],
+  ['training.epochs', inTraining(IS_DEFAULT.epochs)],
+  ['training.batchSize', inTraining(IS_DEFAULT.batchSize)],
   ['training.threads', inTraining('self.training.threads == 1')],
   ...[
     'augmentation',
@@ -108,7 +104,7 @@ export const treeRules: Rule[] = [
   ),
   forTrees(
     'completion.minUpdates',
-    `${IS_PLAIN} || self.completion.minUpdates >= (has(self.trainer.trees) ? self.trainer.trees.minMembers : ${MIN_MEMBERS})`,
-    `masked histograms need a group in every round: set completion.minUpdates to at least trainer.trees.minMembers (default ${MIN_MEMBERS}); with two nodes, set trainer.trees.histograms to Plain`,
+    `${IS_PLAIN} || ${QUORUM_LIMIT} >= (has(self.trainer.trees) ? self.trainer.trees.minMembers : ${MIN_MEMBERS})`,
+    `masked histograms need a group in every round: set completion.minUpdates to at least trainer.trees.minMembers (default ${MIN_MEMBERS})${AND_PER_ROUND}; with two nodes, set trainer.trees.histograms to Plain`,
   ),
 ]

@@ -1,7 +1,7 @@
 // spec.until of a FederatedRound, and the rules that match metrics to the loss.
 import * as z from 'zod'
 import { findMetric, listMetricNames, METRIC_NAMES } from '#federation/metrics/settings.ts'
-import { listLosses } from '#training/configuration.ts'
+import { listLosses, type Loss } from '#training/configuration.ts'
 import { celList, rule, validations, type Rule } from '../common/rules.ts'
 import { AnyMetricName, declaresMetric, IS_BUILTIN, USES_CONTAINER } from './trainer.ts'
 
@@ -50,11 +50,29 @@ export function untilWarnings(
   ]
 }
 
+const describeMismatch = (kind: 'Classes' | 'Numbers'): string =>
+  `${listMetricNames(kind).join(', ')} apply to ${listLosses(kind).join(' and ')}`
+
+/** Checks what `buildRules` checks, for a loss that follows from the EdgeModel. */
+export function findMetricMismatch(
+  spec: { until?: { metric: string } | undefined; evaluation: { metrics?: readonly string[] | undefined } },
+  loss: Loss['type'],
+): string | undefined {
+  if (loss === 'Model') return undefined
+  const other = listLosses('Classes').includes(loss) ? 'Numbers' : 'Classes'
+  const names: readonly (string | undefined)[] = listMetricNames(other)
+  const wrong = [spec.until?.metric, ...(spec.evaluation.metrics ?? [])].find((name) => names.includes(name))
+  return (
+    wrong &&
+    `the metric ${wrong} does not match the loss ${loss}, which follows from the EdgeModel's outputs: ${describeMismatch(other)}; create the campaign with another until.metric or evaluation.metrics`
+  )
+}
+
 /** A loss of type Model may predict either kind. The status then reports metrics that do not apply. */
 function buildRules(kind: 'Classes' | 'Numbers', otherKind: 'Classes' | 'Numbers'): Rule[] {
   const names = listMetricNames(kind)
   const mayApply = `!has(self.training) || !has(self.training.loss) || !(self.training.loss.type in ${celList(listLosses(otherKind))})`
-  const hint = `does not match training.loss.type: ${names.join(', ')} apply to ${listLosses(kind).join(' and ')}`
+  const hint = `does not match training.loss.type: ${describeMismatch(kind)}`
   return [
     rule(
       `${mayApply} || !has(self.until) || !(self.until.metric in ${celList(names)})`,

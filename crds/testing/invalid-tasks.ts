@@ -47,11 +47,11 @@ const toCases = (task: string, build: typeof evaluationRound, fields: Fields): I
 export const tasks: InvalidManifest[] = [
   ...toCases('Evaluation', evaluationRound, [...unusedByBoth, ...unusedByEvaluation]),
   ...toCases('Statistics', statisticsRound, [...unusedByBoth.slice(0, 2), ...unusedByStatistics]),
-  ...['rounds', 'training'].map((field) => ({
-    name: `training without ${field}`,
-    manifest: minimalRound({ task: {}, [field]: undefined }),
-    says: [`spec.${field}`, 'Required value', `a campaign that trains needs ${field}`],
-  })),
+  {
+    name: 'training without rounds',
+    manifest: minimalRound({ task: {}, rounds: undefined }),
+    says: ['spec.rounds', 'Required value', 'a campaign that trains needs rounds'],
+  },
   {
     name: 'an Evaluation without modelRef',
     manifest: evaluationRound({ modelRef: undefined }),

@@ -51,9 +51,9 @@ export const trainers: InvalidManifest[] = [
     says: ['spec.trainer.container', 'requires type Container'],
   },
   {
-    name: 'the built-in engine without a loss',
-    manifest: minimalRound({ training: { epochs: 2 } }),
-    says: ['spec.training.loss', 'Required value'],
+    name: "a schedule for a container trainer's own learning rate",
+    manifest: containerRound({ training: { schedule: { type: 'Cosine' } } }),
+    says: ['spec.training.schedule', 'set training.optimizer.learningRate'],
   },
   {
     name: 'a Statistics task with a container trainer',

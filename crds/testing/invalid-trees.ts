@@ -86,11 +86,6 @@ export const trees: InvalidManifest[] = [
     says: ['spec.trainer.trees', 'requires type Trees'],
   },
   {
-    name: 'trees without a loss',
-    manifest: treeRound({ training: undefined }),
-    says: ['spec.training', 'Required value'],
-  },
-  {
     name: 'trees with a loss that they do not support',
     manifest: treeRound({ training: { loss: { type: 'Huber' } } }),
     says: ['spec.training.loss.type', 'trees need one of the losses'],
@@ -116,7 +111,7 @@ export const trees: InvalidManifest[] = [
     says: ['spec.hierarchy.type', 'set trainer.trees.histograms to Plain'],
   },
   ...[
-    treeRound({ completion: undefined }),
+    treeRound({ completion: undefined, participants: { profiles: ['gateway'], perRound: 2 } }),
     treeRound({ completion: { minUpdates: 2 } }),
     treeRound({}, { minMembers: 4 }),
   ].map((manifest, index) => ({

@@ -119,9 +119,67 @@ spec:
                 (!has(self.spec.trainer) && !has(oldSelf.spec.trainer))"
               message: "trainer cannot be changed: create another FederatedRound"
               fieldPath: .spec.trainer
-            - rule: "(has(self.spec.training) && has(oldSelf.spec.training) && self.spec.training == oldSelf.spec.training
-                && (has(self.spec.training.frozenParameters) ? self.spec.training.frozenParameters.map(item0,
-                item0) : []) == (has(oldSelf.spec.training.frozenParameters) ?
+            - rule: "(has(self.spec.training) && has(oldSelf.spec.training) && (self.spec.training == oldSelf.spec.training
+                || (has(oldSelf.status) && has(oldSelf.status.phase) && (!has(oldSelf.status.settings) ||
+                has(oldSelf.status.settings.defaultsOf)) && (has(self.spec.training.loss) ?
+                has(oldSelf.spec.training.loss) && self.spec.training.loss == oldSelf.spec.training.loss :
+                !has(oldSelf.spec.training.loss)) && (has(self.spec.training.optimizer) ?
+                has(oldSelf.spec.training.optimizer) && (has(self.spec.training.optimizer.type) ?
+                has(oldSelf.spec.training.optimizer.type) && self.spec.training.optimizer.type ==
+                oldSelf.spec.training.optimizer.type : !has(oldSelf.spec.training.optimizer.type)) &&
+                (has(self.spec.training.optimizer.learningRate) ? self.spec.training.optimizer.learningRate :
+                0.01) == (has(oldSelf.spec.training.optimizer.learningRate) ?
+                oldSelf.spec.training.optimizer.learningRate : 0.01) && (has(self.spec.training.optimizer.sgd)
+                ? has(oldSelf.spec.training.optimizer.sgd) && self.spec.training.optimizer.sgd ==
+                oldSelf.spec.training.optimizer.sgd : !has(oldSelf.spec.training.optimizer.sgd)) &&
+                (has(self.spec.training.optimizer.adam) ? has(oldSelf.spec.training.optimizer.adam) &&
+                self.spec.training.optimizer.adam == oldSelf.spec.training.optimizer.adam :
+                !has(oldSelf.spec.training.optimizer.adam)) && (has(self.spec.training.optimizer.adamW) ?
+                has(oldSelf.spec.training.optimizer.adamW) && self.spec.training.optimizer.adamW ==
+                oldSelf.spec.training.optimizer.adamW : !has(oldSelf.spec.training.optimizer.adamW)) &&
+                (has(self.spec.training.optimizer.adagrad) ? has(oldSelf.spec.training.optimizer.adagrad) &&
+                self.spec.training.optimizer.adagrad == oldSelf.spec.training.optimizer.adagrad :
+                !has(oldSelf.spec.training.optimizer.adagrad)) && (has(self.spec.training.optimizer.rmsProp) ?
+                has(oldSelf.spec.training.optimizer.rmsProp) && self.spec.training.optimizer.rmsProp ==
+                oldSelf.spec.training.optimizer.rmsProp : !has(oldSelf.spec.training.optimizer.rmsProp)) &&
+                (has(self.spec.training.optimizer.yogi) ? has(oldSelf.spec.training.optimizer.yogi) &&
+                self.spec.training.optimizer.yogi == oldSelf.spec.training.optimizer.yogi :
+                !has(oldSelf.spec.training.optimizer.yogi)) : !has(oldSelf.spec.training.optimizer)) &&
+                (has(self.spec.training.schedule) ? has(oldSelf.spec.training.schedule) &&
+                self.spec.training.schedule == oldSelf.spec.training.schedule :
+                !has(oldSelf.spec.training.schedule)) && (has(self.spec.training.epochs) ?
+                self.spec.training.epochs : 1) == (has(oldSelf.spec.training.epochs) ?
+                oldSelf.spec.training.epochs : 1) && (has(self.spec.training.classWeights) ?
+                has(oldSelf.spec.training.classWeights) && self.spec.training.classWeights ==
+                oldSelf.spec.training.classWeights : !has(oldSelf.spec.training.classWeights)) &&
+                (has(self.spec.training.storeClassWeights) ? has(oldSelf.spec.training.storeClassWeights) &&
+                self.spec.training.storeClassWeights == oldSelf.spec.training.storeClassWeights :
+                !has(oldSelf.spec.training.storeClassWeights)) && (has(self.spec.training.augmentation) ?
+                has(oldSelf.spec.training.augmentation) && self.spec.training.augmentation ==
+                oldSelf.spec.training.augmentation : !has(oldSelf.spec.training.augmentation)) &&
+                (has(self.spec.training.gradientClipping) ? has(oldSelf.spec.training.gradientClipping) &&
+                self.spec.training.gradientClipping == oldSelf.spec.training.gradientClipping :
+                !has(oldSelf.spec.training.gradientClipping)) && (has(self.spec.training.output) ?
+                has(oldSelf.spec.training.output) && self.spec.training.output == oldSelf.spec.training.output
+                : !has(oldSelf.spec.training.output)) && (has(self.spec.training.frozenParameters) ?
+                has(oldSelf.spec.training.frozenParameters) && self.spec.training.frozenParameters ==
+                oldSelf.spec.training.frozenParameters : !has(oldSelf.spec.training.frozenParameters)) &&
+                (has(self.spec.training.adapters) ? has(oldSelf.spec.training.adapters) &&
+                self.spec.training.adapters == oldSelf.spec.training.adapters :
+                !has(oldSelf.spec.training.adapters)) && (has(self.spec.training.memoryLimit) ?
+                has(oldSelf.spec.training.memoryLimit) && self.spec.training.memoryLimit ==
+                oldSelf.spec.training.memoryLimit : !has(oldSelf.spec.training.memoryLimit)) &&
+                (has(self.spec.training.batchSize) ? self.spec.training.batchSize : 32) ==
+                (has(oldSelf.spec.training.batchSize) ? oldSelf.spec.training.batchSize : 32) &&
+                (has(self.spec.training.threads) ? has(oldSelf.spec.training.threads) &&
+                self.spec.training.threads == oldSelf.spec.training.threads :
+                !has(oldSelf.spec.training.threads)) && (has(self.spec.training.device) ?
+                has(oldSelf.spec.training.device) && self.spec.training.device == oldSelf.spec.training.device
+                : !has(oldSelf.spec.training.device)) && (has(self.spec.training.seed) ?
+                has(oldSelf.spec.training.seed) && self.spec.training.seed == oldSelf.spec.training.seed :
+                !has(oldSelf.spec.training.seed)))) && (has(self.spec.training.frozenParameters) ?
+                self.spec.training.frozenParameters.map(item0, item0) : []) ==
+                (has(oldSelf.spec.training.frozenParameters) ?
                 oldSelf.spec.training.frozenParameters.map(item0, item0) : []) &&
                 (has(self.spec.training.adapters) ? (has(self.spec.training.adapters.targets) ?
                 self.spec.training.adapters.targets.map(item0, item0) : []) : []) ==
@@ -134,11 +192,22 @@ spec:
                 (!has(self.spec.training) && !has(oldSelf.spec.training))"
               message: "training cannot be changed: create another FederatedRound"
               fieldPath: .spec.training
-            - rule: "(has(self.spec.evaluation) && has(oldSelf.spec.evaluation) && self.spec.evaluation ==
-                oldSelf.spec.evaluation && (has(self.spec.evaluation.metrics) ?
+            - rule: '(has(self.spec.evaluation) && has(oldSelf.spec.evaluation) && (self.spec.evaluation ==
+                oldSelf.spec.evaluation || (has(oldSelf.status) && has(oldSelf.status.phase) &&
+                (!has(oldSelf.status.settings) || has(oldSelf.status.settings.defaultsOf)) &&
+                (has(self.spec.evaluation.holdoutFraction) ? has(oldSelf.spec.evaluation.holdoutFraction) &&
+                self.spec.evaluation.holdoutFraction == oldSelf.spec.evaluation.holdoutFraction :
+                !has(oldSelf.spec.evaluation.holdoutFraction)) && (has(self.spec.evaluation.split) ?
+                self.spec.evaluation.split : "Tail") == (has(oldSelf.spec.evaluation.split) ?
+                oldSelf.spec.evaluation.split : "Tail") && (has(self.spec.evaluation.metrics) ?
+                has(oldSelf.spec.evaluation.metrics) && self.spec.evaluation.metrics ==
+                oldSelf.spec.evaluation.metrics : !has(oldSelf.spec.evaluation.metrics)) &&
+                (has(self.spec.evaluation.deadlineSeconds) ? has(oldSelf.spec.evaluation.deadlineSeconds) &&
+                self.spec.evaluation.deadlineSeconds == oldSelf.spec.evaluation.deadlineSeconds :
+                !has(oldSelf.spec.evaluation.deadlineSeconds)))) && (has(self.spec.evaluation.metrics) ?
                 self.spec.evaluation.metrics.map(item0, item0) : []) == (has(oldSelf.spec.evaluation.metrics)
                 ? oldSelf.spec.evaluation.metrics.map(item0, item0) : [])) || (!has(self.spec.evaluation) &&
-                !has(oldSelf.spec.evaluation))"
+                !has(oldSelf.spec.evaluation))'
               message: "evaluation cannot be changed: create another FederatedRound"
               fieldPath: .spec.evaluation
             - rule: (has(self.spec.aggregation) && has(oldSelf.spec.aggregation) && self.spec.aggregation ==
@@ -617,9 +686,10 @@ spec:
                   type: object
                   properties:
                     minUpdates:
-                      default: 1
                       description: "The quorum: the number of accepted updates that a round needs by its deadline. A round starts
-                        only if at least this many nodes are eligible. Default: 1."
+                        only if at least this many nodes are eligible. Default: a majority of the matching
+                        nodes, or of participants.perRound if that is less, and at least what the strategy and
+                        masks need. Nodes that are offline or cannot read their data count as missing."
                       type: integer
                       minimum: 1
                       maximum: 10000
@@ -631,10 +701,11 @@ spec:
                       minimum: 1
                       maximum: 604800
                     offlineSeconds:
-                      description: A round that has its quorum stops waiting for a node that has been silent for this many seconds.
+                      description: "A round that has its quorum stops waiting for a node that has been silent for this many seconds.
                         If that node's update still arrives, lateUpdates decides whether it counts. An edit of
-                        this field also applies to the open round. If unset, the round waits until its
-                        deadline, so that nodes can train offline.
+                        this field also applies to the open round. Set 604800 to wait until the deadline, so
+                        that nodes can train offline. Default: 60, except with a Nodes guarantee, which always
+                        waits."
                       type: integer
                       minimum: 30
                       maximum: 604800
@@ -1009,7 +1080,10 @@ spec:
                           message: model requires type Model
                           messageExpression: "'\"' + self.type + '\": model requires type Model'"
                           fieldPath: .model
-                      description: Loss function, averaged over the samples of a batch. Required unless trainer.type is Container.
+                      description: "Loss function, averaged over the samples of a batch. Default: SoftmaxCrossEntropy if the
+                        EdgeModel's output has classes or below, and MeanSquaredError if it has a scale,
+                        reconstruct or holds: Values. For other outputs, a campaign that trains without a
+                        container trainer must set it."
                     optimizer:
                       description: Optimizer for local training. Its state is reset each round and never leaves the node.
                       default: {}
@@ -1028,7 +1102,6 @@ spec:
                             - RMSProp
                             - Yogi
                         learningRate:
-                          default: 0.01
                           description: "Step size. Default: 0.01."
                           type: number
                           minimum: 0
@@ -1345,7 +1418,6 @@ spec:
                           messageExpression: "'\"' + self.type + '\": type Exponential requires exponential'"
                           fieldPath: .type
                     epochs:
-                      default: 1
                       description: "Number of passes over a node's training samples in each round. With a privacy guarantee of type
                         Rows, one pass is 1 / samplingRate steps. Default: 1."
                       type: integer
@@ -1431,7 +1503,10 @@ spec:
                       required:
                         - type
                         - maximum
-                      description: Clips the gradient of each step.
+                      description: "Clips the gradient of each step, so that a few absurd readings cannot spoil the model. A maximum
+                        of 1e9 turns it off. Default: Norm 5 for classes and for scaled labels, but none for
+                        images, audio, adapters or a Rows guarantee. With SGD and unscaled inputs, the default
+                        maximum is at least 0.05 / learningRate."
                     output:
                       description: The model output to train and evaluate. Optional if the model has only one. Parameters that do
                         not affect this output are not trained. Published versions keep all outputs. With
@@ -1512,7 +1587,6 @@ spec:
                       x-kubernetes-int-or-string: true
                       pattern: ^([0-9]+|[0-9]+\.[0-9]+)(m|k|Ki|M|Mi|G|Gi|T|Ti)?$
                     batchSize:
-                      default: 32
                       description: "Samples per optimizer step. With privacy.guarantee.rows.samplingRate, batches vary in size, and
                         each step divides the sum of its gradients by batchSize. In that case, set batchSize
                         to the expected size of a batch: 150 if samplingRate is 0.15 and an average node has
@@ -1550,10 +1624,10 @@ spec:
                     - rule: "!has(self.adapters) || !has(self.frozenParameters)"
                       message: "adapters freeze everything except adapters.alsoTrain: remove frozenParameters"
                       fieldPath: .frozenParameters
-                  description: Settings for training on the nodes. Required to train with the built-in engine. A container
-                    trainer receives only loss, optimizer, epochs, batchSize, seed and the round's learning
-                    rate. With task.type Evaluation, you may set only loss, output, batchSize, threads and
-                    seed. Immutable.
+                  description: Settings for training on the nodes. A container trainer receives only loss, optimizer, epochs,
+                    batchSize, seed and the round's learning rate. A Flower app or NVFlare client keeps its
+                    own value for each that you leave out. With task.type Evaluation, you may set only loss,
+                    output, batchSize, threads and seed. Immutable.
                 evaluation:
                   description: "Federated evaluation: each node evaluates the merged model on its local held-out samples.
                     Immutable."
@@ -1570,14 +1644,15 @@ spec:
                       maximum: 1
                       exclusiveMaximum: true
                     split:
-                      default: Tail
                       description: "Which rows are held out. Tail: the last rows, or the newest if there is a time column. Time
                         series need this split. Random: rows drawn with the seed. Stratified: like Random, but
                         the same fraction of each class. Stratified needs one class label per sample. Random
                         and Stratified do not work with windows or forecasts. Groups: whole groups, such as
-                        patients, drawn with the seed. Groups needs the data set's groupBy. Use Tail for
-                        sensors and for tables that are reread in each round.
-                        docs/kinds/deviceprofile.md#held-out-samples compares the splits. Default: Tail."
+                        patients, drawn with the seed. Groups needs the data set's groupBy. Default: Tail for
+                        times, windows, forecasts and growing data; Groups for other data with groupBy;
+                        otherwise Stratified if the EdgeModel lists classes, or Random. With a Rows guarantee,
+                        the default is Random. docs/kinds/deviceprofile.md#held-out-samples compares the
+                        splits."
                       type: string
                       enum:
                         - Tail
@@ -2626,10 +2701,10 @@ spec:
                       required:
                         - lambda
                     serve:
-                      description: "Which model the agents serve for this campaign's versions. Global (the default): the published
-                        file. Personalized: each agent inserts its node's own parameters into the published
-                        file. These parameters never leave the node. A node that has none serves the global
-                        model."
+                      description: "Which model the agents serve for this campaign's versions. Global: the published file.
+                        Personalized: each agent inserts its node's own parameters into the published file.
+                        These parameters never leave the node. A node that has none serves the global model.
+                        Default: Personalized for LocalParameters, and Global for Ditto."
                       type: string
                       enum:
                         - Global
@@ -2832,7 +2907,8 @@ spec:
                 - dataset
                 - participants
               x-kubernetes-validations:
-                - rule: "!has(self.participants.perRound) || self.participants.perRound >= self.completion.minUpdates"
+                - rule: "!has(self.participants.perRound) || !has(self.completion.minUpdates) || self.participants.perRound >=
+                    self.completion.minUpdates"
                   message: participants.perRound must be at least completion.minUpdates, or no round can reach its quorum
                   fieldPath: .participants.perRound
                 - rule: "!(has(self.training) && has(self.training.memoryLimit) && has(self.template.resources.limits) &&
@@ -2851,11 +2927,6 @@ spec:
                 - rule: has(self.rounds) || !(!has(self.task) || self.task.type == 'Training')
                   message: a campaign that trains needs rounds
                   fieldPath: .rounds
-                  reason: FieldValueRequired
-                - rule: has(self.training) || !(!has(self.task) || self.task.type == 'Training') || (has(self.trainer) &&
-                    has(self.trainer.container))
-                  message: a campaign that trains needs training
-                  fieldPath: .training
                   reason: FieldValueRequired
                 - rule: "!has(self.task) || self.task.type == 'Training' || (!has(self.rounds))"
                   message: "this task.type does not use rounds: remove it"
@@ -2920,7 +2991,8 @@ spec:
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use evaluation.holdoutFraction:
                     remove it'"
                   fieldPath: .evaluation.holdoutFraction
-                - rule: "!has(self.task) || self.task.type == 'Training' || (self.evaluation.split == 'Tail')"
+                - rule: "!has(self.task) || self.task.type == 'Training' || ((!has(self.evaluation.split) ||
+                    self.evaluation.split == 'Tail'))"
                   message: "this task.type does not use evaluation.split: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use evaluation.split: remove it'"
                   fieldPath: .evaluation.split
@@ -2956,8 +3028,8 @@ spec:
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use evaluation.metrics: remove it'"
                   fieldPath: .evaluation.metrics
                 - rule: "!has(self.task) || self.task.type != 'Evaluation' || !has(self.training) ||
-                    (self.training.optimizer.type == 'SGD' && self.training.optimizer.learningRate == 0.01 &&
-                    !has(self.training.optimizer.sgd))"
+                    (self.training.optimizer.type == 'SGD' && (!has(self.training.optimizer.learningRate) ||
+                    self.training.optimizer.learningRate == 0.01) && !has(self.training.optimizer.sgd))"
                   message: "this task.type does not use training.optimizer: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.optimizer: remove it'"
                   fieldPath: .training.optimizer
@@ -2966,8 +3038,8 @@ spec:
                   message: "this task.type does not use training.schedule: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.schedule: remove it'"
                   fieldPath: .training.schedule
-                - rule: "!has(self.task) || self.task.type != 'Evaluation' || !has(self.training) || (self.training.epochs ==
-                    1)"
+                - rule: "!has(self.task) || self.task.type != 'Evaluation' || !has(self.training) ||
+                    ((!has(self.training.epochs) || self.training.epochs == 1))"
                   message: "this task.type does not use training.epochs: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.epochs: remove it'"
                   fieldPath: .training.epochs
@@ -3016,10 +3088,6 @@ spec:
                   message: "this task.type does not use training.device: remove it"
                   messageExpression: "'\"' + self.task.type + '\": this task.type does not use training.device: remove it'"
                   fieldPath: .training.device
-                - rule: has(self.training.loss) || !has(self.training) || (has(self.trainer) && has(self.trainer.container))
-                  message: the built-in engine needs a loss
-                  fieldPath: .training.loss
-                  reason: FieldValueRequired
                 - rule: "!has(self.trainer) || !has(self.trainer.container) || (!has(self.training) ||
                     !has(self.training.classWeights))"
                   message: "a container trainer does not receive training.classWeights: remove it; do this in the trainer, and
@@ -3078,7 +3146,8 @@ spec:
                   message: "a container trainer does not receive evaluation.holdoutFraction: remove it; it holds out samples
                     itself"
                   fieldPath: .evaluation.holdoutFraction
-                - rule: "!has(self.trainer) || !has(self.trainer.container) || (self.evaluation.split == 'Tail')"
+                - rule: "!has(self.trainer) || !has(self.trainer.container) || ((!has(self.evaluation.split) ||
+                    self.evaluation.split == 'Tail'))"
                   message: "a container trainer does not receive evaluation.split: remove it; it holds out samples itself"
                   fieldPath: .evaluation.split
                 - rule: "!has(self.trainer) || !has(self.trainer.container) || !(self.aggregation.strategy.type in ['FedProx',
@@ -3093,9 +3162,15 @@ spec:
                     'Statistics'"
                   message: "task.type Statistics reads the data set itself and runs no trainer: remove trainer"
                   fieldPath: .trainer
+                - rule: "!has(self.trainer) || !has(self.trainer.container) || !has(self.training) || has(self.training) &&
+                    has(self.training.optimizer.learningRate) || (self.training.schedule.type == 'Constant' &&
+                    self.training.schedule.warmupRounds == 0)"
+                  message: "a schedule cannot change a trainer's own learning rate: set training.optimizer.learningRate"
+                  fieldPath: .training.schedule
                 - rule: "!has(self.trainer) || !has(self.trainer.container) || self.aggregation.strategy.type != 'QFedAvg' ||
-                    (has(self.training) && self.trainer.container.metrics.exists(m, ((has(m.reportAs) &&
-                    m.reportAs == 'loss') || (!has(m.reportAs) && m.name == 'loss')) && true))"
+                    (has(self.training) && has(self.training.optimizer.learningRate) &&
+                    self.trainer.container.metrics.exists(m, ((has(m.reportAs) && m.reportAs == 'loss') ||
+                    (!has(m.reportAs) && m.name == 'loss')) && true))"
                   message: "QFedAvg needs the trainer's learning rate and loss: set training.optimizer.learningRate, and declare
                     a metric that is reported as loss"
                   fieldPath: .aggregation.strategy.type
@@ -3112,20 +3187,20 @@ spec:
                   message: trees need one of the losses SoftmaxCrossEntropy, BinaryCrossEntropy, MeanSquaredError
                   fieldPath: .training.loss.type
                 - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.training) ||
-                    (self.training.optimizer.type == 'SGD' && self.training.optimizer.learningRate == 0.01 &&
-                    !has(self.training.optimizer.sgd)))"
+                    (self.training.optimizer.type == 'SGD' && (!has(self.training.optimizer.learningRate) ||
+                    self.training.optimizer.learningRate == 0.01) && !has(self.training.optimizer.sgd)))"
                   message: "trees do not use training.optimizer: remove it; trainer.trees has the learningRate"
                   fieldPath: .training.optimizer
                 - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.training) ||
                     (self.training.schedule.type == 'Constant' && self.training.schedule.warmupRounds == 0))"
                   message: "trees do not use training.schedule: remove it"
                   fieldPath: .training.schedule
-                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.training) || (self.training.epochs
-                    == 1))"
+                - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.training) ||
+                    ((!has(self.training.epochs) || self.training.epochs == 1)))"
                   message: "trees do not use training.epochs: remove it"
                   fieldPath: .training.epochs
                 - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.training) ||
-                    (self.training.batchSize == 32))"
+                    ((!has(self.training.batchSize) || self.training.batchSize == 32)))"
                   message: "trees do not use training.batchSize: remove it"
                   fieldPath: .training.batchSize
                 - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || (!has(self.training) || (self.training.threads
@@ -3194,36 +3269,55 @@ spec:
                     trainer.trees.histograms to Plain"
                   fieldPath: .hierarchy.type
                 - rule: "!(has(self.trainer) && self.trainer.type == 'Trees') || ((has(self.trainer.trees) &&
-                    self.trainer.trees.histograms == 'Plain') || self.completion.minUpdates >=
-                    (has(self.trainer.trees) ? self.trainer.trees.minMembers : 3))"
+                    self.trainer.trees.histograms == 'Plain') || (has(self.completion.minUpdates) ?
+                    self.completion.minUpdates : has(self.participants.perRound) ? self.participants.perRound
+                    : 10000) >= (has(self.trainer.trees) ? self.trainer.trees.minMembers : 3))"
                   message: "masked histograms need a group in every round: set completion.minUpdates to at least
-                    trainer.trees.minMembers (default 3); with two nodes, set trainer.trees.histograms to
-                    Plain"
+                    trainer.trees.minMembers (default 3); participants.perRound must allow as many; with two
+                    nodes, set trainer.trees.histograms to Plain"
                   fieldPath: .completion.minUpdates
-                - rule: self.aggregation.strategy.type != 'TrimmedMean' || !has(self.aggregation.strategy.trimmedMean) ||
-                    self.completion.minUpdates >= 2 * self.aggregation.strategy.trimmedMean.trimmed + 1
-                  message: "completion.minUpdates is too low for TrimmedMean: it needs at least 2 * trimmed + 1 updates"
+                - rule: "self.aggregation.strategy.type != 'TrimmedMean' || !has(self.aggregation.strategy.trimmedMean) ||
+                    (has(self.completion.minUpdates) ? self.completion.minUpdates :
+                    has(self.participants.perRound) ? self.participants.perRound : 10000) >= 2 *
+                    self.aggregation.strategy.trimmedMean.trimmed + 1"
+                  message: "completion.minUpdates is too low for TrimmedMean: it needs at least 2 * trimmed + 1 updates;
+                    participants.perRound must allow as many"
                   fieldPath: .completion.minUpdates
-                - rule: self.aggregation.strategy.type != 'Krum' || !has(self.aggregation.strategy.krum) ||
-                    self.completion.minUpdates >= 2 * self.aggregation.strategy.krum.byzantine + 3
-                  message: "completion.minUpdates is too low for Krum: it needs at least 2 * byzantine + 3 updates"
+                - rule: "self.aggregation.strategy.type != 'Krum' || !has(self.aggregation.strategy.krum) ||
+                    (has(self.completion.minUpdates) ? self.completion.minUpdates :
+                    has(self.participants.perRound) ? self.participants.perRound : 10000) >= 2 *
+                    self.aggregation.strategy.krum.byzantine + 3"
+                  message: "completion.minUpdates is too low for Krum: it needs at least 2 * byzantine + 3 updates;
+                    participants.perRound must allow as many"
                   fieldPath: .completion.minUpdates
-                - rule: self.aggregation.strategy.type != 'MultiKrum' || !has(self.aggregation.strategy.multiKrum) ||
-                    self.completion.minUpdates >= 2 * self.aggregation.strategy.multiKrum.byzantine + 3
-                  message: "completion.minUpdates is too low for MultiKrum: it needs at least 2 * byzantine + 3 updates"
+                - rule: "self.aggregation.strategy.type != 'MultiKrum' || !has(self.aggregation.strategy.multiKrum) ||
+                    (has(self.completion.minUpdates) ? self.completion.minUpdates :
+                    has(self.participants.perRound) ? self.participants.perRound : 10000) >= 2 *
+                    self.aggregation.strategy.multiKrum.byzantine + 3"
+                  message: "completion.minUpdates is too low for MultiKrum: it needs at least 2 * byzantine + 3 updates;
+                    participants.perRound must allow as many"
                   fieldPath: .completion.minUpdates
-                - rule: self.aggregation.strategy.type != 'MultiKrum' || !has(self.aggregation.strategy.multiKrum) ||
-                    self.completion.minUpdates >= self.aggregation.strategy.multiKrum.byzantine +
-                    self.aggregation.strategy.multiKrum.selected
-                  message: "completion.minUpdates is too low for MultiKrum: it needs at least byzantine + selected updates"
+                - rule: "self.aggregation.strategy.type != 'MultiKrum' || !has(self.aggregation.strategy.multiKrum) ||
+                    (has(self.completion.minUpdates) ? self.completion.minUpdates :
+                    has(self.participants.perRound) ? self.participants.perRound : 10000) >=
+                    self.aggregation.strategy.multiKrum.byzantine +
+                    self.aggregation.strategy.multiKrum.selected"
+                  message: "completion.minUpdates is too low for MultiKrum: it needs at least byzantine + selected updates;
+                    participants.perRound must allow as many"
                   fieldPath: .completion.minUpdates
-                - rule: self.aggregation.strategy.type != 'Bulyan' || !has(self.aggregation.strategy.bulyan) ||
-                    self.completion.minUpdates >= 4 * self.aggregation.strategy.bulyan.byzantine + 3
-                  message: "completion.minUpdates is too low for Bulyan: it needs at least 4 * byzantine + 3 updates"
+                - rule: "self.aggregation.strategy.type != 'Bulyan' || !has(self.aggregation.strategy.bulyan) ||
+                    (has(self.completion.minUpdates) ? self.completion.minUpdates :
+                    has(self.participants.perRound) ? self.participants.perRound : 10000) >= 4 *
+                    self.aggregation.strategy.bulyan.byzantine + 3"
+                  message: "completion.minUpdates is too low for Bulyan: it needs at least 4 * byzantine + 3 updates;
+                    participants.perRound must allow as many"
                   fieldPath: .completion.minUpdates
-                - rule: self.aggregation.strategy.type != 'NormClipping' || !has(self.aggregation.strategy.normClipping) ||
-                    self.completion.minUpdates >= 2 * self.aggregation.strategy.normClipping.byzantine + 1
-                  message: "completion.minUpdates is too low for NormClipping: it needs at least 2 * byzantine + 1 updates"
+                - rule: "self.aggregation.strategy.type != 'NormClipping' || !has(self.aggregation.strategy.normClipping) ||
+                    (has(self.completion.minUpdates) ? self.completion.minUpdates :
+                    has(self.participants.perRound) ? self.participants.perRound : 10000) >= 2 *
+                    self.aggregation.strategy.normClipping.byzantine + 1"
+                  message: "completion.minUpdates is too low for NormClipping: it needs at least 2 * byzantine + 1 updates;
+                    participants.perRound must allow as many"
                   fieldPath: .completion.minUpdates
                 - rule: "!(self.aggregation.strategy.type in ['Krum', 'MultiKrum', 'Bulyan', 'GeometricMedian', 'NormClipping'])
                     || (has(self.participants.perRound) && self.participants.perRound <= 1024)"
@@ -3232,7 +3326,8 @@ spec:
                     requires participants.perRound of at most 1024'"
                   fieldPath: .participants.perRound
                 - rule: self.aggregation.strategy.type != 'FedBuff' || !has(self.aggregation.strategy.fedBuff) ||
-                    self.completion.minUpdates <= self.aggregation.strategy.fedBuff.bufferSize
+                    !has(self.completion.minUpdates) || self.completion.minUpdates <=
+                    self.aggregation.strategy.fedBuff.bufferSize
                   message: "completion.minUpdates is too high for FedBuff: a round closes with fedBuff.bufferSize updates"
                   fieldPath: .completion.minUpdates
                 - rule: self.aggregation.strategy.type != 'FedBuff' || !has(self.aggregation.strategy.fedBuff) ||
@@ -3495,9 +3590,9 @@ spec:
                     cover: use LocalParameters"
                   fieldPath: .personalization.type
                 - rule: "!has(self.privacy) || !has(self.privacy.guarantee) || self.privacy.guarantee.type != 'Rows' ||
-                    (self.evaluation.split == 'Random' || (!(has(self.privacy.guarantee) &&
-                    has(self.privacy.guarantee.rows) && has(self.privacy.guarantee.rows.samplingRate)) &&
-                    self.evaluation.split == 'Tail'))"
+                    (!has(self.evaluation.split) || self.evaluation.split == 'Random' ||
+                    (!(has(self.privacy.guarantee) && has(self.privacy.guarantee.rows) &&
+                    has(self.privacy.guarantee.rows.samplingRate)) && self.evaluation.split == 'Tail'))"
                   message: "with this split, one row can decide whether others are held out, which rows.samplingRate does not
                     cover: use Random; with rows.groupBy it keeps groups whole"
                   messageExpression: "'\"' + self.evaluation.split + '\": with this split, one row can decide whether others are
@@ -3540,10 +3635,11 @@ spec:
                     self.aggregation.clipping.type != 'Adaptive')"
                   message: "Adaptive needs the norm of each update, which secureAggregation hides: use type Fixed"
                   fieldPath: .aggregation.clipping.type
-                - rule: "!has(self.privacy) || !has(self.privacy.secureAggregation) || (self.completion.minUpdates >=
-                    self.privacy.secureAggregation.minMembers)"
+                - rule: "!has(self.privacy) || !has(self.privacy.secureAggregation) || ((has(self.completion.minUpdates) ?
+                    self.completion.minUpdates : has(self.participants.perRound) ? self.participants.perRound
+                    : 10000) >= self.privacy.secureAggregation.minMembers)"
                   message: completion.minUpdates must be at least privacy.secureAggregation.minMembers (default 5), or a round
-                    could start without enough nodes for a group
+                    could start without enough nodes for a group; participants.perRound must allow as many
                   fieldPath: .completion.minUpdates
                 - rule: "!has(self.privacy) || !has(self.privacy.secureAggregation) || (has(self.aggregation.maxSamples) ||
                     has(self.privacy.guarantee))"
@@ -3588,6 +3684,66 @@ spec:
                     well."
                   type: string
                   maxLength: 120
+                settings:
+                  type: object
+                  properties:
+                    minUpdates:
+                      description: The quorum of the current or next round.
+                      type: integer
+                      minimum: 1
+                    offlineSeconds:
+                      description: completion.offlineSeconds. Omitted if a round waits for an offline node until its deadline.
+                      type: integer
+                      minimum: 1
+                    split:
+                      description: evaluation.split. Omitted if Tributary holds out no samples.
+                      type: string
+                      enum:
+                        - Tail
+                        - Random
+                        - Stratified
+                        - Groups
+                    loss:
+                      description: training.loss.type.
+                      type: string
+                      enum:
+                        - SoftmaxCrossEntropy
+                        - BinaryCrossEntropy
+                        - MeanSquaredError
+                        - Huber
+                        - Model
+                    gradientClipping:
+                      type: object
+                      properties:
+                        type:
+                          type: string
+                          enum:
+                            - Norm
+                            - Value
+                          description: "Norm: rescales all gradients by their global norm. Value: clamps each element."
+                        maximum:
+                          type: number
+                          minimum: 0
+                          exclusiveMinimum: true
+                          maximum: 1000000000
+                          description: Maximum norm, or maximum absolute value of an element.
+                      required:
+                        - type
+                        - maximum
+                      description: training.gradientClipping.
+                    serve:
+                      description: personalization.serve.
+                      type: string
+                      enum:
+                        - Global
+                        - Personalized
+                    defaultsOf:
+                      description: Set to 0.6 if the campaign, or the one that it retrains, began under that release or an earlier
+                        one. It keeps the defaults that it began with.
+                      type: string
+                      maxLength: 16
+                  description: The settings that the campaign uses, whether its spec states them or leaves them open. Those of
+                    immutable fields are fixed when round 1 starts.
                 round:
                   description: Current or last round; 0 before the first.
                   type: integer

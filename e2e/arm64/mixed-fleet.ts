@@ -17,6 +17,7 @@ import { COMPILE_CACHE_ENV } from '#util/process/testing/bundles.ts'
 import { type CampaignFolder, readCampaignFolder } from '#local/folder/campaign-folder.ts'
 import { edgeModels } from '#operator/runtime/custom-resources.ts'
 import { CLI_ENTRY } from '#cli/testing/entry.ts'
+import { getEffectiveSpec } from '#crds/federated-round/effective.ts'
 
 const MODEL = 'lights'
 const TIMEOUT_MS = 15 * 60_000
@@ -83,7 +84,12 @@ async function writeFolder({ dir, spec }: FleetOptions): Promise<CampaignFolder>
     models: read.models.map((model) => ({ ...model, spec: { ...model.spec, rollout } })),
     rounds: read.rounds.map((round) => {
       const training = { ...round.spec.training, epochs: 1 }
-      return { ...round, spec: FederatedRoundSpec.parse({ ...round.spec, training, completion, ...spec }) }
+      return {
+        ...round,
+        spec: getEffectiveSpec({
+          spec: FederatedRoundSpec.parse({ ...round.spec, training, completion, ...spec }),
+        }),
+      }
     }),
   }
 }

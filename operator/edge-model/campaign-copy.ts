@@ -11,6 +11,7 @@ import type { Applied } from '#operator/kube/types.ts'
 import type { EdgeModel } from '../runtime/types.ts'
 import type { FederatedRoundResource } from '../runtime/custom-resources.ts'
 import type { CampaignView } from './types.ts'
+import { inheritDefaults } from '#crds/federated-round/old-defaults.ts'
 
 /** The maximum length of a FederatedRound name, minus a suffix such as `-20261222-0200`. */
 const MAX_PREFIX_LENGTH = 63 - 14
@@ -28,7 +29,7 @@ function shortenName(name: string): string {
 }
 
 export function buildCampaignCopy(
-  { name: original, spec, purpose }: CampaignView,
+  { name: original, spec, written = spec, hasOldDefaults, purpose }: CampaignView,
   model: EdgeModel,
   { name, reason }: { name: string; reason: string },
 ): Applied<FederatedRoundResource> {
@@ -44,11 +45,12 @@ export function buildCampaignCopy(
       annotations: {
         [REASON_ANNOTATION]: reason,
         [RETRAINS_ANNOTATION]: 'true',
+        ...inheritDefaults(hasOldDefaults),
         // A site's approval covers the purpose.
         ...(purpose && { [PURPOSE_ANNOTATION]: purpose }),
       },
       ownerReferences: [{ ...owner, controller: true, blockOwnerDeletion: false }],
     },
-    spec: { ...spec, suspend: false },
+    spec: { ...written, suspend: false },
   }
 }

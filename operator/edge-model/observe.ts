@@ -6,7 +6,7 @@ import type { HubClient } from '#operator/hub-client/hub-client.ts'
 import type { Caches } from '../runtime/caches.ts'
 import { findOldAgents, indexAgentPods } from '../runtime/system-pods.ts'
 import type { ObjectRef } from '#operator/kube/types.ts'
-import { hasEnded, toNodeViews, toObserved } from '../runtime/views.ts'
+import { hasEnded, toNodeViews, toCampaign, toObserved } from '../runtime/views.ts'
 import type { FederatedRound, EdgeModel } from '../runtime/types.ts'
 import type { CampaignView, ConflictingModel, Observation } from './types.ts'
 import { hasNameConflict } from './name-conflict.ts'
@@ -37,12 +37,14 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
     campaigns,
     personalizedCampaigns: listCampaignUids(sources, model, ({ spec }) => servesPersonalized(spec)),
     refits: listCampaignUids(sources, model, ({ isRefit }) => isRefit === true),
-    guaranteedCampaigns: sources.campaigns.list(
-      ({ metadata, spec }) =>
-        metadata.namespace === model.namespace &&
-        spec.modelRef?.name === model.name &&
-        spec.privacy?.guarantee !== undefined,
-    ),
+    guaranteedCampaigns: sources.campaigns
+      .list(
+        ({ metadata, spec }) =>
+          metadata.namespace === model.namespace &&
+          spec.modelRef?.name === model.name &&
+          spec.privacy?.guarantee !== undefined,
+      )
+      .map((campaign) => toCampaign(campaign)),
     conflictingModels,
     agentPods: indexAgentPods(sources.ownPods),
     oldAgents: findOldAgents(sources.ownPods, sources.edgeImage),
@@ -73,7 +75,7 @@ function listCampaignUids(
 ): string[] {
   return campaigns
     .list(({ metadata, spec }) => metadata.namespace === namespace && spec.modelRef?.name === name)
-    .map((campaign) => toObserved(campaign))
+    .map((campaign) => toCampaign(campaign))
     .flatMap((campaign) => (isListed(campaign) ? campaign.uid : []))
 }
 
@@ -85,7 +87,7 @@ function listCampaigns({ campaigns }: Sources, model: EdgeModel): CampaignView[]
       const { ownerReferences = [], annotations = {} } = campaign.metadata
       const isCopy = ownerReferences.some(({ uid }) => uid === model.uid)
       return {
-        ...toObserved(campaign),
+        ...toCampaign(campaign),
         hasEnded: hasEnded(campaign),
         copiedFor: isCopy ? (annotations[REASON_ANNOTATION] ?? '') : undefined,
       }

@@ -5,6 +5,7 @@ import { minimalModel, minimalRound } from '#crds/testing/manifests.ts'
 import { ModelVersion } from '#federation/wire/generated/tributary.ts'
 import { aProfile } from '#operator/testing/builders.ts'
 import { buildPrivacyConditions, toPrivacyStatus } from './privacy.ts'
+import { getEffectiveSpec } from '#crds/federated-round/effective.ts'
 
 const guarantees = [{ dataset: 'scans', protects: 'Nodes', epsilon: 8, delta: 1e-6, rounds: 20 }]
 const unprotected = [{ model: 'city/traffic', version: 2, reason: 'Trained' }]
@@ -50,7 +51,7 @@ it.each([
 ])('OutsideGuarantee $name', ({ spec = {}, campaign, status, want = /^$/ }) => {
   const model = { ...aProfile(), status: undefined, spec: EdgeModelSpec.parse(minimalModel(spec).spec) }
   const guaranteedCampaigns = campaign
-    ? [{ spec: FederatedRoundSpec.parse(minimalRound(campaign).spec) }]
+    ? [{ spec: getEffectiveSpec({ spec: FederatedRoundSpec.parse(minimalRound(campaign).spec) }) }]
     : []
   const conditions = buildPrivacyConditions({ model, guaranteedCampaigns }, status)
   expect(conditions.map(({ reason, message }) => `${reason}: ${message}`).join()).toMatch(want)

@@ -11,6 +11,7 @@ import { IMPORTED } from '../testing/imported-source.ts'
 import { decide } from './decide.ts'
 import type { Action, CampaignView, Observation } from './types.ts'
 import { deriveEvents } from './status.ts'
+import { withOldDefaults } from '#crds/federated-round/old-defaults.ts'
 
 const HOUR = 3_600_000
 const at = (text: string): number => Date.parse(text)
@@ -95,7 +96,7 @@ describe('scheduled retraining', () => {
 
   it('creates a copy when it is due, with the original spec, a reason annotation and an owner reference', () => {
     const original = campaign('digits', {
-      spec: FederatedRoundSpec.parse(minimalRound({ rounds: 7, suspend: true }).spec),
+      spec: withOldDefaults(FederatedRoundSpec.parse(minimalRound({ rounds: 7, suspend: true }).spec)),
     })
     const { actions, status } = decide(anObservation(LATE, { status: SCHEDULED, campaigns: [original] }))
     expect(createdCampaigns(actions)).toEqual([

@@ -8,7 +8,7 @@ import type { FederatedRoundResource } from '../runtime/custom-resources.ts'
 
 export interface CampaignView extends Pick<
   FederatedRound,
-  'name' | 'uid' | 'createdAt' | 'deleting' | 'spec' | 'purpose'
+  'name' | 'uid' | 'createdAt' | 'deleting' | 'spec' | 'written' | 'hasOldDefaults' | 'purpose'
 > {
   hasEnded: boolean
   /** The reason why this EdgeModel created the campaign. Undefined for campaigns created by anyone else. */

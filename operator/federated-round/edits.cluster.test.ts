@@ -24,6 +24,7 @@ import type { FederatedRound } from '#operator/runtime/types.ts'
 import { aCampaign, anObservation } from '#operator/testing/builders.ts'
 import { decide } from './decide.ts'
 import { buildCampaignPlan } from './plan.ts'
+import { getEffectiveSpec } from '#crds/federated-round/effective.ts'
 
 const TYPE = federatedRounds as ResourceType<KubeObject & { spec?: Fields; status?: object }>
 const IMMUTABLE = [...IMMUTABLE_ROUND_FIELDS, 'hierarchy.zones.nodeLabel']
@@ -73,7 +74,7 @@ async function write(name: string, spec: Fields, last?: Fields): Promise<Fields 
 }
 
 const toCampaign = (spec: Fields, changes?: Partial<FederatedRound>): FederatedRound =>
-  aCampaign({}, { spec: FederatedRoundSpec.parse(spec), ...changes })
+  aCampaign({}, { spec: getEffectiveSpec({ spec: FederatedRoundSpec.parse(spec) }), ...changes })
 
 function toPlan(spec: Fields) {
   const observed = anObservation({ campaign: toCampaign(spec) })

@@ -3,6 +3,7 @@
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getSampling } from '#federation/privacy/settings.ts'
 import { estimateNoise } from './privacy-warnings.ts'
+import { getTraining } from '#crds/federated-round/training.ts'
 
 /** The noise of one value in a billion exceeds this many standard deviations. */
 const NOISE_DEVIATIONS = 6
@@ -12,10 +13,11 @@ const NOISE_DEVIATIONS = 6
  * @param largest the training samples or groups of the largest node. If unknown, a node of average size stands in.
  */
 export function checkMaskingRange(spec: FederatedRoundSpec, largest?: number): string | undefined {
-  const { privacy, training, aggregation } = spec
+  const { privacy, aggregation } = spec
+  const training = getTraining(spec)
   const { maxChange = Infinity } = privacy?.secureAggregation ?? {}
   const { samplingRate, maximumNorm = 0 } = privacy?.guarantee?.rows ?? {}
-  if (samplingRate === undefined || training?.optimizer.type !== 'SGD' || aggregation.clipping)
+  if (samplingRate === undefined || training.optimizer.type !== 'SGD' || aggregation.clipping)
     return undefined
   const { optimizer, batchSize } = training
   const { stepsPerRound } = getSampling({ ...training, samplingRate })

@@ -14,13 +14,14 @@ import {
   listCarriedNodes,
 } from './progress.ts'
 import type { Observation } from './types.ts'
+import { getRoundQuorum } from './settings.ts'
 
 export function planNextRound(observed: Observation): RoundPlan {
   const { spec } = observed.campaign
   const failed = findRoundBelowQuorum(observed)
   const round = failed?.round ?? (findLastDoneRound(observed)?.round ?? 0) + 1
   const attempt = (failed?.attempt ?? 0) + 1
-  const { minUpdates, deadlineSeconds } = spec.completion
+  const { deadlineSeconds } = spec.completion
   // A node may still be training for the failed attempt, but that does not guarantee it a place in the retry.
   const isRepeated = failed !== undefined && !isBuffered(spec)
   const keep = [
@@ -35,7 +36,7 @@ export function planNextRound(observed: Observation): RoundPlan {
     round,
     attempt,
     participants,
-    minimumUpdates: minUpdates,
+    minimumUpdates: getRoundQuorum(observed),
     deadlineSeconds,
     rounds: getRounds(spec),
     population: Math.max(getPool(observed).length, participants.length),

@@ -16,7 +16,7 @@ const round = {
   apiVersion: API_VERSION,
   kind: 'FederatedRound',
   metadata: { ...ref, uid: 'uid', resourceVersion: '1' },
-  spec: { participants: { profiles: [] }, modelRef: { name: 'digits' } },
+  spec: { participants: { profiles: [] }, modelRef: { name: 'digits' }, evaluation: {}, completion: {} },
   status: {
     tiers: [
       { zone: 'east', epoch: 2, node: 'a', pod: 'digits-2', podUid: 'uid-digits-2' },

@@ -14,13 +14,7 @@ import { ModelState_Phase as Phase } from '#federation/wire/generated/tributary.
 import type { ModelState } from '#federation/wire/generated/tributary.ts'
 import { getSpecMasking } from '#federation/privacy/settings-from-spec.ts'
 import type { EdgeModelResource } from '../runtime/custom-resources.ts'
-import {
-  toDataProfile,
-  toEdgeControllerView,
-  toNodeViews,
-  toObserved,
-  toTrainingPodView,
-} from '../runtime/views.ts'
+import { toDataProfile, toEdgeControllerView, toNodeViews, toTrainingPodView } from '../runtime/views.ts'
 import { isConditionTrue } from '../runtime/conditions.ts'
 import type { FederatedRound } from '../runtime/types.ts'
 import type { AllowedTrainers } from './allowed-trainers.ts'
@@ -33,6 +27,7 @@ import { identifyCampaign, parseRecord } from './restore/record.ts'
 import { toSitePod } from './participants/sites.ts'
 import { listSites } from '../runtime/sites.ts'
 import { isEvaluatorPod } from './training-pod/profile-config.ts'
+import { resolveCampaign } from './settings.ts'
 
 export interface Sources
   extends BudgetSources, Pick<Caches, 'campaigns' | 'models' | 'profiles' | 'nodes' | 'pods'> {
@@ -58,7 +53,7 @@ export interface Sources
 export async function observe(sources: Sources, ref: ObjectRef): Promise<Observation | undefined> {
   const resource = sources.campaigns.get(ref)
   if (!resource) return undefined
-  const campaign = toObserved(resource)
+  const campaign = resolveCampaign(sources, resource)
   const pods = sources.pods.list((pod) => pod.metadata.labels?.[LABELS.federatedRound] === campaign.uid)
   const isEdgeController = ({ metadata }: Pod): boolean =>
     metadata.labels?.[LABELS.component] === COMPONENTS.controller
@@ -85,6 +80,9 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
     ...(sources.terminatingNamespaces?.get({ name: campaign.namespace }) && { isNamespaceTerminating: true }),
     hub: await tryHubCall(() => sources.hub.getCampaign(campaign.uid)),
   }
+  // The hub gets its plan a moment before the status shows a round.
+  if (basics.hub.kind !== 'known' || basics.hub.state.known)
+    basics.campaign = resolveCampaign(sources, resource, true)
   const planned = { ...basics, ...(await fetchPlanning(sources, basics)) }
   // Only training has a completion record. Other tasks publish nothing, so they may run again after a restore.
   const observed =

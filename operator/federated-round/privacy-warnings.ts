@@ -4,6 +4,7 @@ import { getBestMetric, getDeclaredMetrics, listDeclaredMetrics } from '#crds/fe
 import { getSampling } from '#federation/privacy/settings.ts'
 import { findUnreachableEpsilon, resolveProtection } from '#federation/privacy/settings-from-spec.ts'
 import { listLosses } from '#training/configuration.ts'
+import { getQuorum } from '#crds/federated-round/quorum.ts'
 
 /** The norm of the noise in the mean, in clipping norms, above which softmax regression loses over 7 points. */
 const MAX_NOISE_RATIO = 5
@@ -48,7 +49,7 @@ export function checkRowsNoise(
   const isCounted = units !== undefined
   const batch = isCounted ? samplingRate * (1 - holdoutFraction) * units : batchSize
   // No round is merged with fewer updates, however few nodes have joined so far.
-  const nodes = Math.max(updates, spec.completion.minUpdates)
+  const nodes = Math.max(updates, getQuorum(spec, 0))
   const steps = (spec.rounds ?? maxRounds) * stepsPerRound
   const limit = Math.floor(nodes * steps * ((MAX_ROWS_NOISE * batch) / noiseMultiplier) ** 2)
   if (parameters <= limit) return undefined

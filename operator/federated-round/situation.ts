@@ -38,6 +38,8 @@ import { findShortage } from './planner/shortage.ts'
 import { findWindowProblem } from './planner/windows.ts'
 import { checkBudget, checkGuaranteeMissing, isOpenRoundHeld } from './budget/situation.ts'
 import { type Waiting, waitOrTimeOut } from './waiting.ts'
+import { getRoundQuorum } from './settings.ts'
+import { findUndecided } from '#crds/federated-round/effective.ts'
 
 export type Situation =
   | (Problem & { kind: 'ended'; outcome: 'Complete' | 'Failed'; restored?: CampaignResult })
@@ -68,6 +70,7 @@ const CHECKS: Check[] = [
   checkModelReplaced,
   checkTrainer,
   checkModelAdmitted,
+  checkSettings,
   checkAugmentation,
   checkHubFailure,
   checkRoundOpen,
@@ -174,6 +177,11 @@ function checkModelAdmitted(observed: Observation): Situation | undefined {
   }
 }
 
+function checkSettings({ campaign }: Observation): Situation | undefined {
+  const message = findUndecided(campaign.spec)
+  return message === undefined ? undefined : toFailed({ reason: 'TrainingNotPossible', message })
+}
+
 function checkAugmentation({ campaign, model }: Observation): Situation | undefined {
   const mismatch = findAugmentationMismatch(getCampaignDataConfig(campaign, model?.data))
   return mismatch === undefined ? undefined : toFailed({ reason: 'DataMismatch', message: mismatch })
@@ -231,8 +239,9 @@ function checkSuspended({ campaign }: Observation): Situation | undefined {
 
 function checkAttemptsExhausted(observed: Observation): Situation | undefined {
   const short = findRoundBelowQuorum(observed)
-  const { maxAttempts, minUpdates } = observed.campaign.spec.completion
   if (!short) return undefined
+  const { maxAttempts } = observed.campaign.spec.completion
+  const minUpdates = getRoundQuorum(observed)
   // Late updates may complete the quorum after the attempt has closed. Allow one extra attempt to merge them.
   const attempts = short.received < minUpdates ? maxAttempts : maxAttempts + 1
   if (short.attempt < attempts) return undefined
@@ -255,7 +264,7 @@ function awaitsUpgrade(observed: Observation): boolean {
     ({ updateAccepted, failureReason }) => updateAccepted || ['', RELEASE_TOO_OLD].includes(failureReason),
   )
   const hasOld = able.some(({ failureReason }) => failureReason === RELEASE_TOO_OLD)
-  return hasOld && able.length >= observed.campaign.spec.completion.minUpdates
+  return hasOld && able.length >= getRoundQuorum(observed)
 }
 
 /** Without backoff, a brief outage could exhaust all attempts within a second. */

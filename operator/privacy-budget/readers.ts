@@ -2,7 +2,7 @@
 import type { ReadonlyCache } from '../kube/cache.ts'
 import type { EdgeModelResource, FederatedRoundResource } from '../runtime/custom-resources.ts'
 import type { FederatedRound } from '../runtime/types.ts'
-import { toObserved } from '../runtime/views.ts'
+import { toCampaign } from '../runtime/views.ts'
 
 export interface Reader extends FederatedRound {
   /** With outputs.later, the labels come from a second data set. Unknown once the EdgeModel is deleted. */
@@ -20,6 +20,6 @@ export function listReaders({ campaigns, models }: ReaderSources, namespace: str
     .map((resource) => {
       const { modelRef } = resource.spec
       const model = modelRef && models.get({ namespace, name: modelRef.name })
-      return { ...toObserved(resource), labelDataset: model?.spec.outputs?.[0]?.later?.dataset }
+      return { ...toCampaign(resource), labelDataset: model?.spec.outputs?.[0]?.later?.dataset }
     })
 }

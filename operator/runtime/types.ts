@@ -7,6 +7,7 @@ import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-r
 import type { TrainerProblem } from '#crds/problems/nodes/observed.ts'
 import type { SiteCampaignStatus } from '#crds/site/site.ts'
 import type { Taint } from '../kube/resources.ts'
+import type { EffectiveSpec } from '#crds/federated-round/effective.ts'
 
 export interface ObjectIdentity {
   namespace: string
@@ -34,7 +35,11 @@ export interface Observed<Spec, Status> extends ObjectIdentity {
   status: Status | undefined
 }
 
-export type FederatedRound = Observed<FederatedRoundSpec, z.output<typeof FederatedRoundStatus>>
+export interface FederatedRound extends Observed<EffectiveSpec, z.output<typeof FederatedRoundStatus>> {
+  /** The spec without the effective settings. Default: `spec`, because old defaults count as written. */
+  written?: FederatedRoundSpec
+  hasOldDefaults?: true
+}
 export type EdgeModel = Observed<EdgeModelSpec, z.output<typeof EdgeModelStatus>>
 export type DeviceProfile = Observed<DeviceProfileSpec, z.output<typeof DeviceProfileStatus>>
 /** A DeviceProfile as training pods see it: every data set is resolved to files. */

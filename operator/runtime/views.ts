@@ -16,9 +16,11 @@ import { isTrainer, STARTING, toTrainerView } from '../federated-round/training-
 import { equalValues } from '../kube/compare.ts'
 import { withoutManagedFields } from '../kube/informer.ts'
 import type { ContainerStatus, DaemonSet, Node, Pod, Taint } from '../kube/resources.ts'
-import type { DataProfile, EdgeControllerView, NodeView, Observed, PodView } from './types.ts'
+import type { DataProfile, EdgeControllerView, FederatedRound, NodeView, Observed, PodView } from './types.ts'
 import { memoize } from '#util/memoize.ts'
 import type { CustomResource, DeviceProfileResource, FederatedRoundResource } from './custom-resources.ts'
+import { getEffectiveSpec } from '#crds/federated-round/effective.ts'
+import { hasOldDefaults } from '#crds/federated-round/old-defaults.ts'
 
 /** Trims a custom resource for the cache. Reuses the spec within a generation, so that memoization works. */
 export function trimResource<T extends CustomResource<unknown, unknown>>(resource: T, cached?: T): T {
@@ -47,6 +49,15 @@ export function toObserved<Spec, Status>(resource: CustomResource<Spec, Status>)
     spec,
     status,
   }
+}
+
+/** By default, the spec is resolved with the settings in the status. */
+export function toCampaign(
+  resource: FederatedRoundResource,
+  spec = getEffectiveSpec(resource),
+): FederatedRound {
+  const origin = hasOldDefaults(resource) ? { hasOldDefaults: true as const } : { written: resource.spec }
+  return { ...toObserved(resource), spec, ...origin }
 }
 
 /** @param readingsDir the directory in which collectors store sensor readings */

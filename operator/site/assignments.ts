@@ -35,6 +35,7 @@ import { selectsNode } from '../runtime/nodes.ts'
 import { toSiteNode } from '../runtime/sites.ts'
 import type { FederatedRound, NodeView } from '../runtime/types.ts'
 import { hasEnded, toDataProfile, toNodeView, toObserved } from '../runtime/views.ts'
+import { resolveCampaign } from '../federated-round/settings.ts'
 
 type Sources = Pick<Caches, 'campaigns' | 'models' | 'profiles'>
 
@@ -46,7 +47,7 @@ export function listAssignments(
   const node = toNodeView(toSiteNode(site))
   const running = sources.campaigns
     .list((campaign) => !hasEnded(campaign))
-    .map(toObserved)
+    .map((campaign) => resolveCampaign(sources, campaign))
     .filter(({ namespace, deleting }) => !deleting && site.spec.namespaces.includes(namespace))
     .sort((a, b) => a.createdAt - b.createdAt || compareNames(a.uid, b.uid))
   return {

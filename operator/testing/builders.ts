@@ -14,6 +14,8 @@ import { getPodName } from '../federated-round/participants/participants.ts'
 import type { ZoneStatus } from '#operator/federated-round/edge-controllers/placement.ts'
 import type { EdgeControllerView, DataProfile, FederatedRound, NodeView, PodView } from '../runtime/types.ts'
 import { getControllerPodName } from '../federated-round/edge-controllers/pod-state.ts'
+import { resolveSpec } from '#crds/federated-round/effective.ts'
+import { OLD_DEFAULTS } from '#crds/federated-round/settings-status.ts'
 
 /** 2026-01-01T00:00:00Z, the creation time of the test campaigns. */
 export const T0 = Date.UTC(2026, 0, 1)
@@ -46,19 +48,23 @@ export function aProfile(changes: Partial<DataProfile> = {}): DataProfile {
   }
 }
 
+/** The spec gets no `offlineSeconds` and the Tail split, unless it sets them. */
 export function aCampaign(spec: object = {}, changes: Partial<FederatedRound> = {}): FederatedRound {
   return {
     ...identity('digits', 'uid-round'),
     finalizers: [FINALIZER],
-    spec: FederatedRoundSpec.parse({
-      modelRef: { name: 'digits' },
-      dataset: 'digits',
-      rounds: 3,
-      participants: { profiles: ['gateway'] },
-      completion: { minUpdates: 2, deadlineSeconds: 60 },
-      training: { loss: { type: 'SoftmaxCrossEntropy' } },
-      ...spec,
-    }),
+    spec: resolveSpec(
+      FederatedRoundSpec.parse({
+        modelRef: { name: 'digits' },
+        dataset: 'digits',
+        rounds: 3,
+        participants: { profiles: ['gateway'] },
+        completion: { minUpdates: 2, deadlineSeconds: 60 },
+        training: { loss: { type: 'SoftmaxCrossEntropy' } },
+        ...spec,
+      }),
+      { fixed: { defaultsOf: OLD_DEFAULTS } },
+    ),
     status: undefined,
     ...changes,
   }

@@ -13,6 +13,7 @@ export interface Metadata {
   creationTimestamp?: string | undefined
   deletionTimestamp?: string | undefined
   labels?: Record<string, string> | undefined
+  annotations?: Record<string, string> | undefined
   /** Tells when the spec last changed. */
   managedFields?: readonly { time?: string | undefined; subresource?: string | undefined }[] | undefined
 }

@@ -1,5 +1,5 @@
 // Uses the operator's selection logic to find a campaign's eligible devices, data paths and bandwidth limits.
-import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { getRowsSettings } from '#data-readers/row-protection.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
@@ -12,7 +12,7 @@ import {
   findDataMismatch,
 } from '#operator/federated-round/participants/data-mismatch.ts'
 import { findCandidates, type Candidate } from '#operator/federated-round/participants/participants.ts'
-import { toDataProfile, toNodeView, toObserved } from '#operator/runtime/views.ts'
+import { toCampaign, toDataProfile, toNodeView } from '#operator/runtime/views.ts'
 import { validateDataset } from './fleet/tables.ts'
 
 /** Rejects a campaign whose data set settings are invalid on every device, for example without a label column. */
@@ -69,7 +69,7 @@ export function getCandidates(
   const profiles = folder.profiles.filter(({ metadata }) => metadata.namespace === round.metadata.namespace)
   const rows = round.spec.privacy?.guarantee?.rows
   const found = findCandidates(
-    toObserved<FederatedRoundSpec, FederatedRoundStatus>(round),
+    toCampaign(round),
     profiles.map((profile) => toDataProfile(profile)),
     folder.nodes.map(toNodeView),
     // A pod takes these settings from its guarantee.

@@ -1,11 +1,12 @@
 // Adds to each campaign with a guarantee the same campaign without it, so that the results show what it costs.
 import { isDeepStrictEqual } from 'node:util'
-import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import type { EffectiveSpec } from '#crds/federated-round/effective.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
 import type { SimulationInput } from './input.ts'
 import { withOrdinaryTraining } from './ordinary-training.ts'
+import { resolveRound } from '#local/folder/resolve-round.ts'
 
-type Round = Manifest<FederatedRoundSpec>
+type Round = Manifest<EffectiveSpec>
 
 /** The name of the campaign without the guarantee, by the name of the one with it. */
 export type Comparisons = ReadonlyMap<string, string>
@@ -20,7 +21,11 @@ export function addComparisons(
   const rounds = [...input.campaign.rounds]
   const comparisons = new Map<string, string>()
   for (const round of input.campaign.rounds.filter(({ spec }) => spec.privacy?.guarantee)) {
-    const spec = removeGuarantee(withOrdinaryTraining(round.spec))
+    // Without its guarantee, the campaign has other defaults.
+    const { spec } = resolveRound(
+      { ...round, spec: removeGuarantee(withOrdinaryTraining(round.spec)) },
+      input.campaign,
+    )
     const { namespace, name } = round.metadata
     const known = rounds.find(
       (each) => each.metadata.namespace === namespace && isDeepStrictEqual(each.spec, spec),
@@ -37,7 +42,7 @@ export function addComparisons(
 }
 
 /** Nodes cannot do without clipping, so clipping is part of its cost. Masks do not change a sum. */
-function removeGuarantee({ privacy, ...spec }: FederatedRoundSpec): FederatedRoundSpec {
+function removeGuarantee({ privacy, ...spec }: EffectiveSpec): EffectiveSpec {
   // A random split would now divide the groups, which makes the held-out samples easier.
   if (privacy?.guarantee?.rows?.groupBy)
     return { ...spec, evaluation: { ...spec.evaluation, split: 'Groups' } }

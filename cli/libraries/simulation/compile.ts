@@ -12,6 +12,7 @@ import {
   readModel,
   type TrainingConfigurationInput,
 } from '#training/index.ts'
+import type { EffectiveSpec } from '#crds/federated-round/effective.ts'
 
 const EVALUATION_BATCH = 200
 
@@ -42,6 +43,6 @@ export async function compileCampaign(
   })
 }
 
-export function getHoldout({ evaluation }: FederatedRoundSpec): { fraction: number; kind: HoldoutSplit } {
+export function getHoldout({ evaluation }: EffectiveSpec): { fraction: number; kind: HoldoutSplit } {
   return { fraction: evaluation.holdoutFraction, kind: SPLITS[evaluation.split] }
 }

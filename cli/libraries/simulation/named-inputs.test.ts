@@ -65,8 +65,8 @@ it.each([
     'round.json': JSON.stringify(
       minimalRound({
         rounds: 2,
-        training,
-        evaluation: { holdoutFraction: 0.25 },
+        training: { gradientClipping: { type: 'Norm', maximum: 1e9 }, ...training },
+        evaluation: { holdoutFraction: 0.25, split: 'Tail' },
         survey: { minSamples: 10 },
       }),
     ),

@@ -11,7 +11,7 @@ import { prepareSimulation } from './prepare.ts'
 import { formatResultsTable } from './report/report.ts'
 import { simulate } from './simulate.ts'
 import { startCompiler } from './testing/compiler-cache.ts'
-import { writeTestFolder, type TestFolder } from './testing/folder.ts'
+import { UNCLIPPED, writeTestFolder, type TestFolder } from './testing/folder.ts'
 import { THREAD_ENTRY } from './testing/entry.ts'
 
 const HOUR = 3600
@@ -107,7 +107,9 @@ describe('a simulated campaign', () => {
 
   it('waits for charge and for the allowance beyond the start deadline', async () => {
     const battery = 'battery: { charge: 30%, drainPerHour: 10%, plugInAt: 10% }'
-    const rounds = { a: select({ minCharge: '40%' }, { rounds: 8, completion: { minUpdates: 6 } }) }
+    const rounds = {
+      a: select({ minCharge: '40%' }, { ...UNCLIPPED, rounds: 8, completion: { minUpdates: 6 } }),
+    }
     const link = { bandwidth: '1M', bytesPerDay: '6k' }
     const [result] = await run({ rounds, fleet: twoProfiles(battery) }, link)
     expect(result?.round.status?.phase).toBe('Completed')

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
-import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import type { EffectiveSpec } from '#crds/federated-round/effective.ts'
 import { getCampaignType } from '#crds/federated-round/spec-access.ts'
 import { findMinRowsInSpec } from '#federation/privacy/min-rows.ts'
 import { readBounded } from '#util/files/bounded.ts'
@@ -50,7 +50,7 @@ function adviseGroups(error: unknown): never {
 }
 
 /** Returns an error for each feature that cannot be simulated, so that no feature is silently ignored. */
-function findUnsupportedFeatures(round: Manifest<FederatedRoundSpec>): Finding[] {
+function findUnsupportedFeatures(round: Manifest<EffectiveSpec>): Finding[] {
   const { spec } = round
   const type = getCampaignType(spec)
   const toError = (field: string, text: string): Finding => inField(round, field, text)

@@ -73,13 +73,13 @@ describe('simulate', () => {
     expect(formatResultsTable(await runSimulation(2))).toBe(before)
   })
 
-  it('closes rounds without offline devices if the campaign sets offlineSeconds', async () => {
+  it('closes rounds without offline devices, unless the campaign waits for them', async () => {
     const campaign = (completion: object) => ({
       participants: { profiles: ['gateway'] },
       completion: { minUpdates: 2, deadlineSeconds: 3600, ...completion },
     })
     writeTestFolder(folder, {
-      rounds: { limited: campaign({ offlineSeconds: 60 }), waiting: campaign({}) },
+      rounds: { limited: campaign({}), waiting: campaign({ offlineSeconds: 604800 }) },
       data: 200,
       fleet:
         'devices: 6\ndata: { file: samples.csv }\nsecondsPerStep: { median: 20 }\noffline: { share: 0.25, seconds: 600 }',

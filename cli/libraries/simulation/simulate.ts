@@ -1,7 +1,7 @@
 // Simulates a folder's FederatedRounds one after another. All of them use the same virtual devices.
 import { mkdtempDisposable } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { type EffectiveSpec, getEffectiveSpec } from '#crds/federated-round/effective.ts'
 import { describeData } from '#federation/wire/reports/data-report.ts'
 import { loadKernels } from '#kernels/native-kernels.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
@@ -78,7 +78,7 @@ export async function simulate(prepared: SimulationInput, options: SimulationOpt
       await judgeRun(outcome, own, merges, options)
       await rm(directory, { recursive: true, force: true })
       const refit = options.refits ? await simulateRefit({ ...shared, ...own }, outcome) : undefined
-      pools.noteHoldout((refit ?? outcome).round.spec)
+      pools.noteHoldout(getEffectiveSpec((refit ?? outcome).round))
       outcomes.push({ ...pools.dropKnownWarnings(outcome), refit })
     }
     return outcomes
@@ -214,7 +214,7 @@ class TrainerPoolCache {
     return { data, pool, test, devices, evaluators: new Set(evaluators.keys()) }
   }
 
-  noteHoldout({ evaluation }: FederatedRoundSpec): void {
+  noteHoldout({ evaluation }: EffectiveSpec): void {
     this.#holdout = evaluation.holdoutFraction
   }
 
@@ -257,7 +257,7 @@ class TrainerPoolCache {
   }
 }
 
-type Round = Manifest<FederatedRoundSpec>
+type Round = Manifest<EffectiveSpec>
 
 function getModelAndBytes({ campaign, models }: SimulationInput, round: Round) {
   const model = findCampaignModel(campaign, round)

@@ -27,6 +27,7 @@ import { type Round, type StartFinding, toAdvice, toBlocker, toUnchecked } from 
 import { DataJudge, type Judgment } from './judge-data.ts'
 import { planCampaign } from './model.ts'
 import { measureTable, type NodeData, readAsPod } from './read-data.ts'
+import { getRoundQuorum } from '#operator/federated-round/settings.ts'
 
 /** A quick check reads this much of a campaign's tables, which takes about half a second. */
 const QUICK_TABLE_BYTES = 16 * 2 ** 20
@@ -138,7 +139,7 @@ function judge(
 ): StartFinding[] {
   const { round, observed } = campaign
   const { length } = assessNodes(observed).eligible
-  const { minUpdates } = round.spec.completion
+  const minUpdates = getRoundQuorum(observed)
   const findings = describeGroups(campaign.folder, toParticipantRole(round), failures)
   const able = length - failures.length
   if (able < minUpdates) {

@@ -13,6 +13,7 @@ import { hasFiles } from '#simulation/fleet/tables.ts'
 import type { LivePlan } from './plan.ts'
 import { NodeReadings } from './readings.ts'
 import { countUpTo, countWithEvents } from './sample-count.ts'
+import { getQuorum } from '#crds/federated-round/quorum.ts'
 
 type Round = CampaignFolder['rounds'][number]
 type Readings = Pick<NodeReadings, 'update' | 'isEnough' | 'state'>
@@ -76,7 +77,8 @@ export async function waitForReadings(
   options: GateOptions,
 ): Promise<void> {
   const { minSamples, clock, signal } = options
-  const { completion, startDeadlineSeconds } = round.spec
+  const { startDeadlineSeconds } = round.spec
+  const quorum = getQuorum(round.spec, readings.size + others)
   const print = (text: string): void => options.print(sanitize(`${round.metadata.name} ${text}`))
   const deadlineMs = clock.monotonic() + startDeadlineSeconds * 1000
   let quorumMs = Infinity
@@ -89,7 +91,7 @@ export async function waitForReadings(
     const nowMs = clock.monotonic()
     const text = formatLacking(lacking)
     const ready = readings.size - lacking.length
-    if (ready > 0 && ready + others >= completion.minUpdates) quorumMs = Math.min(quorumMs, nowMs)
+    if (ready > 0 && ready + others >= quorum) quorumMs = Math.min(quorumMs, nowMs)
     if (nowMs >= Math.min(deadlineMs, quorumMs + STRAGGLER_MS)) {
       const cause = nowMs >= deadlineMs ? 'startDeadlineSeconds have passed' : 'enough other nodes are ready'
       print(`starts, because ${cause}; ${text}`)

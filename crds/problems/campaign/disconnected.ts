@@ -6,7 +6,7 @@ import { DESCRIBE_CAMPAIGN, EDIT_CAMPAIGN } from '../commands.ts'
 import type { DisconnectedDetails } from '../details.ts'
 
 interface Settings {
-  readonly completion: { readonly offlineSeconds?: number | undefined }
+  readonly completion: { readonly offlineSeconds?: number | undefined; readonly deadlineSeconds: number }
   readonly privacy?: { readonly guarantee?: { readonly type: string } | undefined } | undefined
 }
 
@@ -27,7 +27,7 @@ function chooseRemedy({ areNeeded }: DisconnectedDetails, { completion, privacy 
       next: `${CHECK} A Nodes guarantee does not allow ${FIELD}, so only the deadlines limit the wait.`,
       command: DESCRIBE_CAMPAIGN,
     }
-  if (completion.offlineSeconds === undefined)
+  if ((completion.offlineSeconds ?? Infinity) > completion.deadlineSeconds)
     return {
       note: `set ${FIELD} to limit such waits`,
       next: `Unless nodes are meant to train offline, set ${FIELD}, for example to 60. It also applies to this round.`,

@@ -13,4 +13,13 @@ export const SCHEMA_EXCEPTIONS: readonly SchemaException[] = [
     changelog:
       'Server-side apply replaces `nodeSelector`, `resources` and `participants.selection` as a whole',
   },
+  {
+    change:
+      /\.spec\.(completion\.minUpdates|evaluation\.split|training\.(epochs|batchSize|optimizer\.learningRate)): the default was/,
+    changelog: 'A new campaign gets defaults that suit its model and data',
+  },
+  {
+    change: /the rule .*has\(self\.training\.optimizer\.learningRate\)/,
+    changelog: 'With a container trainer, a schedule or `QFedAvg` needs `training.optimizer.learningRate`',
+  },
 ]

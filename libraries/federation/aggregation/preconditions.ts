@@ -25,6 +25,11 @@ export function validateUpdateCount(
   return undefined
 }
 
+export function getFewestUpdates(configuration: StrategyConfiguration): number {
+  const { minUpdates: bounds = [ONE] } = STRATEGIES[configuration.type] as StrategyRow<never>
+  return Math.max(...bounds.map((bound) => evaluateBound(bound, configuration)))
+}
+
 /** For example "2 * byzantine + 3". */
 export function formatBound({ factors, plus }: CountBound, formatName = (name: string) => name): string {
   const terms = Object.entries(factors).map(([name, factor]) =>

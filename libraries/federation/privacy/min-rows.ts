@@ -2,11 +2,14 @@
 // the accountant still know it, because finished campaigns, stored plans and accounts must keep their epsilons.
 import { getSampling, MIN_SAMPLING_RATE, type Protection } from './settings.ts'
 import type { ProtectedSpec } from './settings-from-spec.ts'
+import { TRAINING_DEFAULTS } from '../trainer/settings.ts'
 
 /** Why a campaign with this spec must not run. */
 export function findMinRowsInSpec({ privacy, training }: ProtectedSpec): string | undefined {
   const minRows = privacy?.guarantee?.rows?.minRows
-  return minRows === undefined ? undefined : describe(minRows, training?.batchSize ?? 1)
+  return minRows === undefined
+    ? undefined
+    : describe(minRows, training?.batchSize ?? TRAINING_DEFAULTS.batchSize)
 }
 
 /** Why a campaign with these settings must not run. */

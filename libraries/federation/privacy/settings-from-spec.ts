@@ -12,6 +12,7 @@ import {
   type RowsGuarantee,
   type SecureAggregation,
 } from './settings.ts'
+import { TRAINING_DEFAULTS } from '../trainer/settings.ts'
 
 interface GuaranteeSpec extends Target {
   readonly type: Guarantee['type']
@@ -35,9 +36,9 @@ export interface ProtectedSpec {
       }
     | undefined
   readonly training?:
-    | { readonly batchSize: number; readonly epochs: number; readonly seed: number }
+    | { readonly batchSize?: number | undefined; readonly epochs?: number | undefined; readonly seed: number }
     | undefined
-  readonly evaluation: { readonly holdoutFraction: number; readonly split: string }
+  readonly evaluation: { readonly holdoutFraction: number; readonly split?: string | undefined }
   readonly trainer?:
     | {
         readonly type: string
@@ -53,12 +54,14 @@ export function isProtected(spec: ProtectedSpec): boolean {
 }
 
 /** Like `getMasking` of the resolved settings, but it needs no calibration and never throws. */
-export function getSpecMasking(spec: ProtectedSpec): { readonly minMembers: number } | undefined {
+export function getSpecMasking(
+  spec: Pick<ProtectedSpec, 'privacy' | 'trainer'>,
+): { readonly minMembers: number } | undefined {
   return spec.privacy?.secureAggregation ?? getMaskedSums(spec)
 }
 
 /** Histograms are masked unless the spec says otherwise, also if it has no `trainer.trees`. */
-function getMaskedSums({ trainer }: ProtectedSpec): Protection['maskedSums'] {
+function getMaskedSums({ trainer }: Pick<ProtectedSpec, 'trainer'>): Protection['maskedSums'] {
   if (trainer?.type !== 'Trees' || trainer.trees?.histograms === 'Plain') return undefined
   return { minMembers: trainer.trees?.minMembers ?? MIN_GROUP_MEMBERS }
 }
@@ -127,8 +130,7 @@ function resolveGuarantee(spec: ProtectedSpec, guarantee: GuaranteeSpec, revisio
     noiseMultiplier: mechanism.noiseMultiplier,
   }
   if (mechanism.type === 'Nodes') return claim
-  const { batchSize, epochs, seed } = spec.training ?? {}
-  const { holdoutFraction, split } = spec.evaluation
+  const { batchSize, epochs, seed, holdoutFraction, split } = getRowsSampling(spec)
   // No campaign with a sampling rate is older than the correction, even if an old hub reports so.
   const isIndependent = rows?.samplingRate !== undefined || hasCorrection({ revision }, 'independentRows')
   return {
@@ -144,19 +146,26 @@ function resolveGuarantee(spec: ProtectedSpec, guarantee: GuaranteeSpec, revisio
   }
 }
 
+/** A Rows guarantee accepts no other split than Random, except in stored campaigns, which state theirs. */
+function getRowsSampling({ training, evaluation: { holdoutFraction, split = 'Random' } }: ProtectedSpec) {
+  const {
+    batchSize = TRAINING_DEFAULTS.batchSize,
+    epochs = TRAINING_DEFAULTS.epochs,
+    seed = 0,
+  } = training ?? {}
+  return { batchSize, epochs, seed, holdoutFraction, split }
+}
+
 /** A calibration takes tens of milliseconds, and the operator needs it in every reconcile. */
 const calibrations = new Map<string, Calibration<Mechanism>>()
 const MAX_CACHED = 4096
 
-function calibrate(
-  { training, evaluation }: ProtectedSpec,
-  guarantee: GuaranteeSpec,
-  revision: number,
-): Calibration<Mechanism> {
+function calibrate(spec: ProtectedSpec, guarantee: GuaranteeSpec, revision: number): Calibration<Mechanism> {
   const { epsilon, delta, maxRounds, rows } = guarantee
   const target = { epsilon, delta, maxRounds }
-  const exchange = getExchange(evaluation.split, hasCorrection({ revision }, 'independentRows'))
-  const sampling = rows && training && { ...getSampling({ ...training, ...rows }), ...exchange }
+  const steps = getRowsSampling(spec)
+  const exchange = getExchange(steps.split, hasCorrection({ revision }, 'independentRows'))
+  const sampling = rows && { ...getSampling({ ...steps, ...rows }), ...exchange }
   const key = JSON.stringify([target, sampling])
   const calibration =
     calibrations.get(key) ?? (sampling ? calibrateRows(target, sampling) : calibrateNodes(target))

@@ -16,9 +16,10 @@ import { findObstacle } from '../../pods/taints.ts'
 import type { Caches } from '../../runtime/caches.ts'
 import type { FederatedRoundResource } from '../../runtime/custom-resources.ts'
 import type { FederatedRound, NodeView, PodView } from '../../runtime/types.ts'
-import { hasEnded, toDataProfile, toNodeViews, toObserved, toTrainingPodView } from '../../runtime/views.ts'
+import { hasEnded, toDataProfile, toNodeViews, toTrainingPodView } from '../../runtime/views.ts'
 import { readExclusions } from './exclusions.ts'
 import { groupNodes } from './groups.ts'
+import { resolveCampaign } from '../../federated-round/settings.ts'
 
 type CampaignCaches = Pick<Caches, 'nodes' | 'pods' | 'profiles' | 'models'>
 
@@ -26,7 +27,7 @@ export function buildCampaignRoster(
   { caches, nowMs }: { caches: CampaignCaches; nowMs: number },
   resource: FederatedRoundResource,
 ): NodeRoster {
-  const campaign = toObserved(resource)
+  const campaign = resolveCampaign(caches, resource)
   const { hierarchy, task } = campaign.spec
   const zoneLabel = getZoneSettings(hierarchy)?.nodeLabel ?? task?.statistics?.zoneLabel ?? DEFAULT_ZONE_LABEL
   const pods = indexTrainingPods(caches, campaign)

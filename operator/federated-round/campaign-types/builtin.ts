@@ -3,7 +3,7 @@ import { parseQuantity } from '#crds/common/quantity.ts'
 import { flattenUnion } from '#crds/common/unions.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getBestMetric, getPodLimit } from '#crds/federated-round/spec-access.ts'
-import { hasClassWeights } from '#crds/federated-round/training.ts'
+import { getTraining, hasClassWeights } from '#crds/federated-round/training.ts'
 import { lowerLearningRate, scaleColumns } from '#crds/problems/campaign/warnings.ts'
 import { readStrategyConfiguration } from '#federation/aggregation/configuration.ts'
 import { getLocalObjective } from '#federation/aggregation/create-strategy.ts'
@@ -14,7 +14,7 @@ import { findDataMismatch } from '../participants/data-mismatch.ts'
 import { buildNodeDataset, withCampaignSettings } from '../training-pod/dataset-config.ts'
 import { withHistory } from '../training-pod/history.ts'
 import type { OperatorEngine, OperatorType, PlanSubject } from './operator-type.ts'
-import { TRAINING_TEXTS, buildTrainingPlan, DEFAULT_TRAINING } from './training-plan.ts'
+import { TRAINING_TEXTS, buildTrainingPlan } from './training-plan.ts'
 
 /** For every type whose samples come from Tributary's readers. */
 export const BUILTIN_ENGINE: OperatorEngine = {
@@ -44,7 +44,7 @@ export const BUILTIN_TRAINING: OperatorType = {
 }
 
 function adviseOnRate(subject: PlanSubject): string {
-  const { optimizer } = subject.campaign.spec.training ?? DEFAULT_TRAINING
+  const { optimizer } = getTraining(subject.campaign.spec)
   return `; ${lowerLearningRate(optimizer.learningRate)}${adviseOnScale(subject)}`
 }
 
@@ -84,7 +84,7 @@ function planSurvey({ model, campaign }: PlanSubject): SurveyPlan | undefined {
 
 /** Converts the spec to the compiler's training configuration, which has the same defaults. */
 export function buildTrainingConfig(spec: FederatedRoundSpec, revision?: number): object {
-  const training = spec.training ?? DEFAULT_TRAINING
+  const training = getTraining(spec)
   const { optimizer, batchSize, threads, gradientClipping, output, frozenParameters } = training
   const { classWeights = 'Equal' } = training
   const memoryLimit = parseQuantity(training.memoryLimit)

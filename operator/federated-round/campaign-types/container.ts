@@ -10,6 +10,7 @@ import { withTrainer } from '../training-pod/trainer-sidecar.ts'
 import { EVALUATION_TEXTS, planEvaluation } from './evaluation.ts'
 import type { OperatorEngine, OperatorType, PlanSubject } from './operator-type.ts'
 import { TRAINING_TEXTS, buildTrainingPlan } from './training-plan.ts'
+import { getTraining, listDefaulted } from '#crds/federated-round/training.ts'
 
 const CONTAINER_ENGINE: OperatorEngine = {
   getDataConfig: withCampaignSettings,
@@ -55,6 +56,7 @@ function planTrainer(subject: PlanSubject, revision: number): TrainingPlan {
 function buildTrainerSettings(spec: FederatedRoundSpec): TrainerSettingsInput {
   const { config = {}, metrics, runningState, startTimeoutSeconds, taskTimeoutSeconds } = requireTrainer(spec)
   const { training, aggregation } = spec
+  const defaulted = listDefaulted(spec)
   return {
     version: 1,
     config,
@@ -66,10 +68,11 @@ function buildTrainerSettings(spec: FederatedRoundSpec): TrainerSettingsInput {
     needsSteps: aggregation.strategy.type === 'FedNova',
     ...(training && {
       training: {
-        batchSize: training.batchSize,
+        batchSize: getTraining(spec).batchSize,
         optimizer: flattenUnion(training.optimizer),
         ...(training.loss && { loss: flattenUnion(training.loss) }),
       },
     }),
+    ...(defaulted.length > 0 && { defaulted }),
   }
 }

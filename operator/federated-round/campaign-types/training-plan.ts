@@ -1,9 +1,7 @@
 // The plan that all engines share, and the texts of all types that train.
-import * as z from 'zod'
 import { flattenUnion } from '#crds/common/unions.ts'
-import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getRounds, getCampaignType } from '#crds/federated-round/spec-access.ts'
-import { hasClassWeights, Training } from '#crds/federated-round/training.ts'
+import { getTraining, hasClassWeights, type Split } from '#crds/federated-round/training.ts'
 import type { SettingsField } from '#federation/campaign-types.ts'
 import type { EvaluationSettings } from '#federation/metrics/settings.ts'
 import { resolveProtection } from '#federation/privacy/settings-from-spec.ts'
@@ -17,10 +15,7 @@ export const SPLITS = {
   Stratified: 'HOLDOUT_SPLIT_STRATIFIED',
   // The pod's data set configuration selects the groups, so older hubs and edge controllers need not know them.
   Groups: 'HOLDOUT_SPLIT_RANDOM',
-} as const satisfies Record<FederatedRoundSpec['evaluation']['split'], HoldoutSplit>
-
-/** The settings of an Evaluation without spec.training. The hub infers the loss from the model. */
-export const DEFAULT_TRAINING = z.object(Training.shape).omit({ loss: true }).parse({})
+} as const satisfies Record<Split, HoldoutSplit>
 
 export const TRAINING_TEXTS: TaskTexts = {
   phase: 'Training',
@@ -38,7 +33,7 @@ export interface EnginePlan {
 
 export function buildTrainingPlan(subject: PlanSubject, revision: number, engine: EnginePlan): TrainingPlan {
   const { spec } = subject.campaign
-  const { optimizer, epochs, seed, schedule } = spec.training ?? DEFAULT_TRAINING
+  const { optimizer, epochs, seed, schedule } = getTraining(spec)
   const { upload, download } = spec.transfer
   return {
     training: JSON.stringify(engine.configuration),

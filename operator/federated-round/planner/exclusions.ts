@@ -13,6 +13,7 @@ import { checkSpeed, type Slowness } from './node-time.ts'
 import { lacksSizes } from './round-cost.ts'
 import { findNextOpening } from './windows.ts'
 import { checkConsent } from '../participants/sites.ts'
+import { getRoundQuorum } from '../settings.ts'
 
 export interface Exclusion extends Cause {
   reason:
@@ -95,7 +96,7 @@ function judge(observed: Observation, node: Candidate): Verdict {
 /** Without rounds there are no probes, so one outage would otherwise exclude its nodes for ever. */
 function needsSlowNodes(observed: Observation, verdicts: readonly Verdict[]): boolean {
   const others = new Set(listCarriedNodes(observed))
-  const { minUpdates } = observed.campaign.spec.completion
+  const minUpdates = getRoundQuorum(observed)
   for (const { node, slowness, hold } of verdicts) {
     if (!slowness && !isPermanent(hold) && hold?.reason !== 'AwaitingApproval') others.add(node.node.name)
     if (others.size >= minUpdates) return false

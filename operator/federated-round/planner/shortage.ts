@@ -10,6 +10,7 @@ import { assessNodes, type Exclusion, isPermanent } from './exclusions.ts'
 import { findFacts } from './facts.ts'
 import { describeShortWindow, findNextOpening, findStart } from './windows.ts'
 import { listReviews } from '../participants/sites.ts'
+import { getRoundQuorum } from '../settings.ts'
 
 export interface Shortage extends Problem {
   /** The earliest start, if it is known. */
@@ -37,7 +38,7 @@ const PERMANENT_SHORTAGES = {
 /** Checks whether enough nodes can train. Nodes in `kept` always count toward the quorum. */
 export function countNodes(observed: Observation, kept: readonly string[] = []): NodeCount {
   const { spec } = observed.campaign
-  const { minUpdates } = spec.completion
+  const minUpdates = getRoundQuorum(observed)
   const usable = getUsableNodes(observed)
   const extra = new Set(kept)
   const excluded = [...assessNodes(observed).excluded].filter(([node]) => !extra.has(node))
@@ -84,7 +85,7 @@ function awaitReviews(observed: Observation, message: string): Shortage | undefi
 /** Nodes may be switched off until the window opens, but they will be no more, and their links no better. */
 function outlastsWait(observed: Observation, { reason }: Shortage): boolean {
   if (Object.values<Reason>(PERMANENT_SHORTAGES).includes(reason)) return true
-  return getPool(observed).length < observed.campaign.spec.completion.minUpdates
+  return getPool(observed).length < getRoundQuorum(observed)
 }
 
 function explain(observed: Observation, excluded: Excluded[], missing: number, message: string): Shortage {

@@ -1,7 +1,7 @@
 // The hub stores one completion record per namespace, name and spec. The record has the campaign's UID and, after
 // completion, its result. It derives from the status alone, so the operator can rewrite a lost record.
 import * as z from 'zod'
-import { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import { type FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { tryParseJson } from '#util/attempt.ts'
 import { computeDigest } from '#util/digest.ts'
 import type { CampaignIdentity } from '#federation/wire/generated/tributary.ts'
@@ -9,6 +9,7 @@ import type { FederatedRound } from '#operator/runtime/types.ts'
 import { memoize } from '#util/memoize.ts'
 import { toSortedJson } from '#util/sorted-json.ts'
 import { EvaluatorsStatus } from '#crds/federated-round/evaluators.ts'
+import { withOldDefaults } from '#crds/federated-round/old-defaults.ts'
 
 /** Excludes fields that list nodes or grow with the data, because records have a size limit. */
 export const Result = FederatedRoundStatus.pick({
@@ -36,13 +37,21 @@ export type CampaignResult = z.output<typeof Result>
 const CompletionRecord = z.object({ uid: z.string(), result: Result.catch({}).optional() })
 export type CompletionRecord = z.output<typeof CompletionRecord>
 
-/** Excludes `suspend`, which users toggle and which does not affect what is trained. */
-const digestSpec = memoize((spec: FederatedRound['spec']): string =>
-  computeDigest(Buffer.from(toSortedJson({ ...spec, suspend: undefined }))),
+/**
+ * Excludes `suspend`, which users toggle and which does not affect what is trained. With the old defaults, a manifest
+ * finds the record that an earlier release has stored for it.
+ */
+const digestSpec = memoize((spec: FederatedRoundSpec): string =>
+  computeDigest(Buffer.from(toSortedJson({ ...withOldDefaults(spec), suspend: undefined }))),
 )
 
-export function identifyCampaign({ namespace, name, spec }: FederatedRound): CampaignIdentity {
-  return { namespace, name, specDigest: digestSpec(spec) }
+export function identifyCampaign({
+  namespace,
+  name,
+  spec,
+  written = spec,
+}: FederatedRound): CampaignIdentity {
+  return { namespace, name, specDigest: digestSpec(written) }
 }
 
 /** Returns undefined if the text is empty or invalid. */

@@ -22,7 +22,7 @@ export function discardRestoredProgress(observed: Observation): Observation {
   return { ...observed, campaign: { ...campaign, status: { ...(!isForeign && status), restarted } } }
 }
 
-export function hasForeignStatus({ uid, createdAt, status }: FederatedRound): boolean {
+export function hasForeignStatus({ uid, createdAt, status }: Omit<FederatedRound, 'spec'>): boolean {
   if (status?.observedUid !== undefined) return status.observedUid !== uid
   // Releases up to 0.2.0 wrote no UID. A condition older than the object shows that the status was restored.
   const first = status?.conditions?.find(({ type }) => type === 'Complete')

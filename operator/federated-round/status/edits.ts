@@ -33,8 +33,8 @@ export const findRepairablePods = ({ campaign, pods }: Observation): PodView[] =
 /** Warns if a campaign was edited after it ended. To detect that, it keeps hashes of the final spec in the status. */
 export function withIgnoredEdits(observed: Observation, status: FederatedRoundStatus): FederatedRoundStatus {
   const { campaign, model, now } = observed
-  const { generation, spec, name } = campaign
-  const current = hashFields(spec)
+  const { generation, spec, written = spec, name } = campaign
+  const current = hashFields(written)
   const { finalSpec: stored = current, observedGeneration = generation } = campaign.status ?? {}
   // A CRD upgrade or a restore can add defaults to the spec. Unlike a user's edit, that does not raise the generation.
   const mayBeEdited = generation > observedGeneration || findCondition(campaign, TYPE) !== undefined

@@ -26,6 +26,7 @@ import { buildSurveyStatus } from './survey.ts'
 import { buildWaitingStatus } from './waiting.ts'
 import { buildZonesStatus } from '../edge-controllers/status.ts'
 import type { Placement } from '../edge-controllers/placement.ts'
+import { buildSettingsStatus } from '../settings.ts'
 
 /** Number of rounds kept in the status; the CampaignRecord has older ones. */
 const MAX_HISTORY = 10
@@ -43,6 +44,7 @@ export function buildStatus(
   const buildCommon = (warnings: ConditionInput[]) => ({
     ...buildCommonStatus(campaign, [...conditions, ...warnings], now),
     observedUid: campaign.uid,
+    settings: buildSettingsStatus(observed),
     ...buildTaskStatus(campaign.spec, derivePhase(situation), rejection),
   })
   if (situation.kind === 'ended' && situation.restored) return { ...situation.restored, ...buildCommon([]) }

@@ -134,7 +134,7 @@ interface CampaignSettings {
           | undefined
       }
     | undefined
-  readonly evaluation?: { readonly split?: string } | undefined
+  readonly evaluation?: { readonly split?: string | undefined } | undefined
 }
 
 /** Adds the campaign's needs to the model's. Returns the same object for the same needs, so that it can be a cache key. */

@@ -380,13 +380,13 @@ items:
         profiles:
           - tributary-helm-test
         perRound: 4
-      completion: {}
       training:
-        loss:
-          type: SoftmaxCrossEntropy
         optimizer:
           type: SGD
           learningRate: 0.1
+      completion:
+        minUpdates: 1
+        offlineSeconds: 604800
       template:
         {{- with .Values.agent.tolerations }}
         tolerations:

@@ -4,6 +4,7 @@ import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.t
 import type { CampaignSource } from '../campaign-source.ts'
 import { toEffectiveSpec } from '../effective-spec.ts'
 import type { DifferingSetting } from './comparison.ts'
+import { getEffectiveSpec } from '#crds/federated-round/effective.ts'
 
 export interface ComparableSpec {
   spec: Partial<FederatedRoundSpec>
@@ -12,7 +13,7 @@ export interface ComparableSpec {
 
 /** A live spec is redacted like a record's, so that a comparison can be passed on and has no false differences. */
 export function getComparableSpec({ campaign, record }: CampaignSource): ComparableSpec {
-  return campaign ? toRecordedSpec(campaign.spec) : (record?.spec.campaign ?? { spec: {} })
+  return campaign ? toRecordedSpec(getEffectiveSpec(campaign)) : (record?.spec.campaign ?? { spec: {} })
 }
 
 export function listDifferingSettings(specs: readonly ComparableSpec[]): DifferingSetting[] {

@@ -8,6 +8,7 @@ import type { Severity } from '../finding.ts'
 import type { Campaign } from '../snapshot.ts'
 import { getLastProgress } from './campaign-progress.ts'
 import { listNodeProblems, type NodeProblem } from './node-groups.ts'
+import { getReportedQuorum } from '#crds/federated-round/quorum.ts'
 
 /** Pods normally start and connect within this time. */
 const POD_START_MS = 120_000
@@ -47,7 +48,7 @@ export function rateParticipantProblems(campaign: Campaign, now: number): NodePr
   if (!updates) return problems
   const { attempt = 1, participants = [] } = campaign.status ?? {}
   const blocksQuorum = (some: NodeProblem[]): boolean =>
-    updates.wanted - countNodes(some) < campaign.spec.completion.minUpdates
+    updates.wanted - countNodes(some) < getReportedQuorum(campaign)
   const selected = problems.filter(isSelected)
   const failing = selected.filter(({ advice }) => advice.severity === 'Warning')
   // A full list may stand for any number of nodes.
@@ -65,5 +66,5 @@ export function rateParticipantProblems(campaign: Campaign, now: number): NodePr
 
 function getUpdatesBelowQuorum({ spec, status }: Campaign): { wanted: number; received: number } | undefined {
   const { wanted = 0, received = 0 } = status?.updates ?? {}
-  return wanted > 0 && received < spec.completion.minUpdates ? { wanted, received } : undefined
+  return wanted > 0 && received < getReportedQuorum({ spec, status }) ? { wanted, received } : undefined
 }

@@ -9,6 +9,7 @@ import { REASONS } from '#crds/problems/problems.ts'
 import { formatDuration } from '#util/text/duration.ts'
 import type { Campaign } from '../snapshot.ts'
 import type { Problem } from './symptom.ts'
+import { getEffectiveSpec } from '#crds/federated-round/effective.ts'
 
 /** Time for the hub to close a round and for the operator to write the status. */
 const GRACE_MS = 60_000
@@ -31,7 +32,11 @@ export function checkDisconnected(campaign: Campaign, now: number): Problem | un
   const { disconnected } = findCondition(campaign, 'Progressing')?.details ?? {}
   const secondsLeft = (Date.parse(disconnected?.until ?? '') - now) / 1000
   if (!disconnected || secondsLeft <= 0) return undefined
-  const advice = adviseOnDisconnected(disconnected, campaign.spec, formatDuration(Math.ceil(secondsLeft)))
+  const advice = adviseOnDisconnected(
+    disconnected,
+    getEffectiveSpec(campaign),
+    formatDuration(Math.ceil(secondsLeft)),
+  )
   return { reason: 'NodesDisconnected', advice }
 }
 

@@ -17,7 +17,11 @@ function findWait(now: number, spec: object = {}, areNeeded = false) {
 }
 
 it.each([
-  { spec: {}, next: 'set spec.completion.offlineSeconds, for example to 60' },
+  { spec: {}, next: 'offline for 60 s' },
+  {
+    spec: { completion: { offlineSeconds: 604800 } },
+    next: 'set spec.completion.offlineSeconds, for example to 60',
+  },
   { spec: { completion: { offlineSeconds: 90 } }, next: 'offline for 90 s (spec.completion.offlineSeconds)' },
   { spec: NODES_GUARANTEE, next: 'A Nodes guarantee does not allow spec.completion.offlineSeconds' },
   { spec: {}, areNeeded: true, next: 'lower spec.completion.minUpdates' },

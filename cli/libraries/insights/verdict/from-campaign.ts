@@ -11,6 +11,7 @@ import { findScores } from '../evaluators.ts'
 import { findRefitObstacle } from '../refit.ts'
 import { findAlarms } from './alarms.ts'
 import type { NotCompared, ShownVerdict, FederationVerdict } from './verdict.ts'
+import { getEffectiveSpec } from '#crds/federated-round/effective.ts'
 
 type Spec = Partial<FederatedRoundSpec>
 type Result = Pick<
@@ -65,7 +66,7 @@ function summarizeSplit({ campaign }: CampaignSource): FederationVerdict['heldOu
   if (!publishes || !usesReaders || metadata.labels?.[COPY_OF_LABEL]) return undefined
   return {
     share: spec.evaluation.holdoutFraction,
-    isNewest: spec.evaluation.split === 'Tail',
+    isNewest: getEffectiveSpec(campaign).evaluation.split === 'Tail',
     canRefit: findRefitObstacle(spec, status.evaluation?.anomalyThreshold !== undefined) === undefined,
   }
 }

@@ -19,6 +19,8 @@ import { isServedBy } from './nodes.ts'
 import { validateReferences } from './references.ts'
 import { listNamedSites, NO_SITE_DATA } from './sites.ts'
 import { InvalidFolderError } from './errors.ts'
+import type { EffectiveSpec } from '#crds/federated-round/effective.ts'
+import { resolveRound } from './resolve-round.ts'
 
 export interface Manifest<Spec> extends KubeObject {
   spec: Spec
@@ -30,7 +32,8 @@ export interface CampaignFolder extends Pick<ModelFiles, 'configMaps' | 'downloa
   readonly manifests: string
   readonly profiles: readonly Manifest<DeviceProfileSpec>[]
   readonly models: readonly Manifest<EdgeModelSpec>[]
-  readonly rounds: readonly Manifest<FederatedRoundSpec>[]
+  /** With their effective settings. */
+  readonly rounds: readonly Manifest<EffectiveSpec>[]
   readonly budgets: readonly Manifest<PrivacyBudgetSpec>[]
   readonly nodes: readonly Node[]
   /** Whether the manifests include Nodes, which must not be applied to a cluster. */
@@ -125,10 +128,14 @@ export function combineManifests(place: string, results: readonly ValidatedFile[
   const others = results.flatMap((file) => file.others)
   const ofKind = <Spec>(kind: string): Manifest<Spec>[] =>
     valid.filter((manifest) => manifest.kind === kind) as Manifest<Spec>[]
+  const profiles = ofKind<DeviceProfileSpec>('DeviceProfile')
+  const models = ofKind<EdgeModelSpec>('EdgeModel')
   const found = {
-    profiles: ofKind<DeviceProfileSpec>('DeviceProfile'),
-    models: ofKind<EdgeModelSpec>('EdgeModel'),
-    rounds: ofKind<FederatedRoundSpec>('FederatedRound'),
+    profiles,
+    models,
+    rounds: ofKind<FederatedRoundSpec>('FederatedRound').map((round) =>
+      resolveRound(round, { models, profiles }),
+    ),
     budgets: ofKind<PrivacyBudgetSpec>('PrivacyBudget'),
   }
   const duplicates = findDuplicates([...valid, ...others.map(withDefaultNamespace)])

@@ -1,7 +1,7 @@
 /* Validates references between manifests. Unlike on a cluster, a missing object cannot appear later. */
 import type { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
-import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import type { EffectiveSpec } from '#crds/federated-round/effective.ts'
 import { publishesModel } from '#crds/federated-round/spec-access.ts'
 import type { PrivacyBudgetSpec } from '#crds/privacy-budget/privacy-budget.ts'
 import { suggestNames } from '#util/text/close-matches.ts'
@@ -14,7 +14,7 @@ import { listRoles } from './roles.ts'
 export interface CampaignManifests {
   readonly profiles: readonly (KubeObject & { spec: DeviceProfileSpec })[]
   readonly models: readonly (KubeObject & { spec: EdgeModelSpec })[]
-  readonly rounds: readonly (KubeObject & { spec: FederatedRoundSpec })[]
+  readonly rounds: readonly (KubeObject & { spec: EffectiveSpec })[]
 }
 
 interface Parts extends CampaignManifests {

@@ -8,7 +8,7 @@ import { prepareSimulation } from '../prepare.ts'
 import { simulate } from '../simulate.ts'
 import { startCompiler } from '../testing/compiler-cache.ts'
 import { THREAD_ENTRY } from '../testing/entry.ts'
-import { writeTestFolder } from '../testing/folder.ts'
+import { UNCLIPPED, writeTestFolder } from '../testing/folder.ts'
 
 /** With this seed, a device goes offline during its upload in each of the campaigns tested below. */
 const FLEET = `devices: 8
@@ -40,7 +40,11 @@ async function run(folder: string, cryptography?: Cryptography) {
 it.each([
   {
     name: 'a network',
-    spec: { aggregation: { maxSamples: 100 }, privacy: { secureAggregation: { minMembers: 3 } } },
+    spec: {
+      ...UNCLIPPED,
+      aggregation: { maxSamples: 100 },
+      privacy: { secureAggregation: { minMembers: 3 } },
+    },
     bytesPerSecond: 20,
   },
   {

@@ -34,6 +34,9 @@ const ROUND = {
   },
 }
 
+/** For tests whose times depend on the size of the graphs. */
+export const UNCLIPPED = { training: { ...ROUND.training, gradientClipping: { type: 'Norm', maximum: 1e9 } } }
+
 export function writeTestFolder(folder: string, parts: TestFolder): void {
   const { rounds, data, fleet, inputs, outputs, profile, test, weigh } = parts
   const datasets = [

@@ -191,7 +191,10 @@ describe('the documents', () => {
 
   it('keep every round of a fast campaign, and its page after it is deleted', async () => {
     const ref: CampaignRef = { kind: 'campaigns', namespace: 'default', name: 'fast' }
-    const manifest = minimalRound({ rounds: 50 }, ref.name)
+    const manifest = minimalRound(
+      { rounds: 50, completion: {}, evaluation: {}, training: undefined },
+      ref.name,
+    )
     const report = (finished: number) =>
       kube.applyStatus(federatedRounds, { ...manifest, status: createCampaignStatus(finished) })
     const listRounds = async (): Promise<number[] | undefined> =>
