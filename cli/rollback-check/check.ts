@@ -6,12 +6,14 @@ import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 import {
   deviceProfiles,
   edgeModels,
+  type FederatedRoundResource,
   federatedRounds,
   privacyBudgets,
   sites,
 } from '#operator/runtime/custom-resources.ts'
 import { ClusterReader, type ReaderFlags } from '../cluster/reader.ts'
 import { listObstacles, type Obstacle } from './obstacles.ts'
+import { listOpenSettings } from './open-settings.ts'
 
 export interface RollbackFlags extends ReaderFlags {
   to: string
@@ -42,6 +44,8 @@ export async function checkRollback(flags: RollbackFlags): Promise<void> {
       throw error
     })
     obstacles.push(...objects.flatMap((object) => listObstacles(type.kind, object, listAdditions(type.kind))))
+    if (type === federatedRounds)
+      obstacles.push(...(objects as FederatedRoundResource[]).flatMap(listOpenSettings))
   }
   const text = flags.output ? toSafeJson({ to, obstacles }) : formatObstacles(obstacles, flags)
   process.stdout.write(`${text.trimEnd()}\n`)
