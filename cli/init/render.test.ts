@@ -66,24 +66,19 @@ test('the manifests are valid, and strings and comments survive YAML 1.1', () =>
   const manifests = readManifests(Buffer.from(text))
   expect(manifests.flatMap((manifest) => validate(manifest).errors)).toEqual([])
   expect(manifests[1]).toMatchObject({ metadata: { name: '007' }, spec: MODEL })
-  expect(manifests[2]).toMatchObject({ spec: { completion: { minUpdates: 2 } } })
   expect(text).toContain('    # Few rows.\n    epochs: 2\n')
   // kubectl's parser breaks lines at these characters, or rejects them.
   expect(text).not.toMatch(/[\u0085\u2028\uFFFE\uFFFF]/)
 })
 
 test.each([
-  { nodes: 1, completion: { minUpdates: 1 } },
-  { nodes: 2, completion: { minUpdates: 2 } },
-  { nodes: 3, completion: { minUpdates: 2, offlineSeconds: 60 } },
-  { nodes: 3, quorum: 3, completion: { minUpdates: 3 } },
-  { nodes: 4, quorum: 3, completion: { minUpdates: 3, offlineSeconds: 60 } },
-  { nodes: 4, siteDataset: 'visits', completion: { minUpdates: 4 } },
-])('offlineSeconds is written only if the quorum allows a missing node: %j', (each) => {
-  const { nodes, quorum, siteDataset, completion } = each
-  const rows = new Map(Array.from({ length: nodes }, (_, index) => [`node-${index}`, 100]))
-  const settings = quorum ? [set('campaign.completion.minUpdates', quorum)] : []
-  const proposal = extend({ ...PROPOSAL, rows, ...(siteDataset && { siteDataset }) }, () => settings)
-  const text = renderManifests('churn', proposal).get('federated-round.yaml') ?? ''
-  expect(readManifests(Buffer.from(text))[0]).toHaveProperty('spec.completion', completion)
+  { siteDataset: undefined, completion: undefined },
+  { siteDataset: 'visits', completion: { minUpdates: 4 } },
+])('a quorum is written only for sites, which must all approve: %j', ({ siteDataset, completion }) => {
+  const rows = new Map(Array.from({ length: 4 }, (_, index) => [`node-${index}`, 100]))
+  const proposal = { ...PROPOSAL, rows, ...(siteDataset && { siteDataset }) }
+  const [manifest] = readManifests(
+    Buffer.from(renderManifests('churn', proposal).get('federated-round.yaml') ?? ''),
+  )
+  expect((manifest?.['spec'] as { completion?: object } | undefined)?.completion).toEqual(completion)
 })

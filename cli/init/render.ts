@@ -1,12 +1,13 @@
 // Renders a proposal as manifests, with each guess's reason as a comment.
+import { isDeepStrictEqual } from 'node:util'
 import { Document, isCollection, isMap, isNode, isScalar, type Node, stringify, visit } from 'yaml'
 import { API_VERSION, SITE_LABEL } from '#crds/common/names.ts'
 import { PORTABLE_YAML } from '#crds/portable-yaml.ts'
 import { sanitize } from '#insights/sanitize.ts'
 import type { Commented } from './commented.ts'
 import type { Parts } from './decisions.ts'
-import { withOfflineSeconds } from './offline-nodes.ts'
-import { type Draft, type Proposal, toDraft } from './proposal.ts'
+import { omitDefaults } from './omit-defaults.ts'
+import { type Draft, extend, type Proposal, toDraft } from './proposal.ts'
 import { describeLeftOut } from './roles.ts'
 
 export const MODEL_FILE = 'model.onnx'
@@ -19,7 +20,7 @@ const ONE_LINE_ITEMS = new Set<unknown>(['columns', 'matchExpressions', 'metrics
 
 /** Returns the text of each manifest by its file name. `name` must be a valid Kubernetes name. */
 export function renderManifests(name: string, proposal: Proposal): Map<string, string> {
-  const draft = toDraft(proposal)
+  const draft = toDraft(extend(proposal, omitDefaults))
   return new Map([
     [
       'device-profile.yaml',
@@ -93,27 +94,25 @@ function describeModel(name: string, draft: Draft): Commented<object> {
 
 function describeCampaign(name: string, draft: Draft): Commented<object> {
   const { campaign, rows, siteDataset } = draft
-  const minUpdates = Math.floor(rows.size / 2) + 1
-  const { rounds, ...fields } = campaign
+  const { rounds, ...parts } = campaign
+  const fields = Object.entries(parts).filter(([, part]) => !isDeepStrictEqual(part, {}))
   const references = {
     modelRef: { name },
     dataset: siteDataset ?? name,
     rounds,
     participants: { profiles: [name] },
   }
-  const completion = `A round counts if a majority of the nodes finishes it (${minUpdates} of ${rows.size}).`
   const ofSites = siteDataset !== undefined && {
-    fields: { completion: { ...fields.completion, minUpdates: rows.size } },
+    fields: { completion: { ...campaign.completion, minUpdates: rows.size } },
     comments: {
       completion:
         'The campaign waits until every owner has approved it. Lower this to start without some sites.',
     },
   }
-  const described = {
-    fields: { ...references, completion: { minUpdates }, ...fields, ...(ofSites && ofSites.fields) },
-    comments: { completion, ...listComments(draft, 'campaign'), ...(ofSites && ofSites.comments) },
+  return {
+    fields: { ...references, ...Object.fromEntries(fields), ...(ofSites && ofSites.fields) },
+    comments: { ...listComments(draft, 'campaign'), ...(ofSites && ofSites.comments) },
   }
-  return withOfflineSeconds(described, rows.size)
 }
 
 /** Follows YAML 1.1, as kubectl does, so that strings such as `on` and `No` are quoted. */

@@ -102,6 +102,6 @@ it('says that the newest rows are not learned, and learns them in a refit', asyn
   writeFileSync(join(dir, 'f/manifests/g.yaml'), readFileSync(path, 'utf8').replace('name: f', 'name: g'))
   expect(await run('simulate f --skip-alone --refit')).toMatch(/\nparameters +(\w+) +\1\n/)
 
-  editCampaign('split: Tail', 'split: Tail\n    holdoutFraction: 0.01')
+  editCampaign('  publish:', '  evaluation: { holdoutFraction: 0.01 }\n  publish:')
   expect(await run('simulate f --refit', 2)).toContain('--refit: f cannot have a refit')
 })

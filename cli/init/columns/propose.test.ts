@@ -7,6 +7,7 @@ import { describeLeftOut } from '../roles.ts'
 import { proposeForTables } from '../testing/view.ts'
 import { readModelPorts, type ModelPorts } from './match-model.ts'
 import type { TargetFlags } from './target.ts'
+import { resolveDraft } from '../omit-defaults.ts'
 
 type Make = (row: number) => string | number
 
@@ -268,8 +269,11 @@ describe('times and groups', () => {
       'Tail',
     ],
   ])('handles %s', (_title, columns, flags, ...[fields, split]) => {
-    const { dataset, evaluation } = propose(columns, flags)
-    expect([dataset, evaluation?.split]).toEqual([{ hostPath: '/srv/a/b.csv', ...fields }, split])
+    const proposal = propose(columns, flags)
+    expect([proposal.dataset, resolveDraft(proposal).evaluation.split]).toEqual([
+      { hostPath: '/srv/a/b.csv', ...fields },
+      split,
+    ])
   })
 
   it.each<[string, Make, object]>([

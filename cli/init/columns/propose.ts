@@ -38,7 +38,6 @@ export function proposeForColumns(source: ProfiledSource, flags: TargetFlags, mo
   const { groupBy } = order.fields
   const settled = new Set([label?.name, ...listNames(used)])
   const counts = countGroups(groups)
-  const isSeries = target.task === 'forecast' || inputs.some(({ window }) => window)
   const proposal = {
     task: target.task,
     rows: source.nodes,
@@ -57,7 +56,7 @@ export function proposeForColumns(source: ProfiledSource, flags: TargetFlags, mo
       ...setFields('dataset', declareColumns(compared, target, order)),
       ...describeInputs(inputs, source),
       set('model.outputs', [target.output], target.reason),
-      ...proposeScoring(target, order, isSeries),
+      ...proposeScoring(target, order.holdsOutGroups),
       ...listRemarks(source, choice, flags),
     ],
   }

@@ -4,7 +4,7 @@ import { isNumber } from '#data-readers/table/parse-cell.ts'
 import { sum } from '#util/sum.ts'
 import { suggestNames } from '#util/text/close-matches.ts'
 import { formatList } from '#util/text/shorten.ts'
-import { type DatasetFields, type Decision, type ModelFields, set } from '../decisions.ts'
+import { type Decision, type ModelFields, set } from '../decisions.ts'
 import type { Task } from '../proposal.ts'
 import { Question } from '../question.ts'
 import type { Request } from '../settings.ts'
@@ -29,12 +29,7 @@ const MAX_NUMBERED_CLASSES = 20
 const IMBALANCE = 10
 const CLASS_NAME = /class|label|categor|type/i
 const STANDARD = { type: 'Standard' } as const
-const SPLITS = {
-  Tail: 'The newest rows are held out, so the model is scored on the future.',
-  Groups: 'Whole groups are held out, so the model is scored on groups that it has not seen.',
-  Stratified: 'The rows are not sorted by time, so the same share of each class is held out at random.',
-  Random: 'The rows are not sorted by time, so they are held out at random.',
-}
+const WHOLE_GROUPS = 'Whole groups are held out, so the model is scored on groups that it has not seen.'
 
 export const getLearnedLabel = ({ task, label }: Target): Profile | undefined =>
   task === 'anomalies' ? undefined : label
@@ -129,25 +124,21 @@ function toForecast(label: Profile, ahead: number): Target {
   return { ...target, task: 'forecast', output: { ...target.output, ahead }, reason }
 }
 
-/** What decides the split. */
-interface Sides {
-  readonly fields: Pick<DatasetFields, 'time'>
-  readonly holdsOutGroups?: boolean
-}
-
 const STORED_WEIGHTS = set(
   'campaign.training.storeClassWeights',
   true,
   "With the weights in the model file, predict gives real probabilities. They reveal each class's share.\nTo measure them, the hub gets the scores of the held-out rows, as it does for auc.",
 )
 
-/** Chooses the loss, the class weights, the split and the metrics. */
-export function proposeScoring(target: Target, order: Sides, isSeries: boolean): Decision[] {
+/** Chooses the loss, the class weights and the metrics. With times or windows, groups are not held out by default. */
+export function proposeScoring(target: Target, holdsOutGroups = false): Decision[] {
   const { classes } = target
-  const split = chooseSplit(order, isSeries, classes !== undefined)
-  const held = set('campaign.evaluation.split', split, SPLITS[split])
+  const held = holdsOutGroups ? [set('campaign.evaluation.split', 'Groups', WHOLE_GROUPS)] : []
   if (!classes)
-    return [set('campaign.training.loss', { type: 'MeanSquaredError' }, 'The model predicts numbers.'), held]
+    return [
+      set('campaign.training.loss', { type: 'MeanSquaredError' }, 'The model predicts numbers.'),
+      ...held,
+    ]
   const imbalance = describeImbalance(target)
   // The first metric decides the verdict.
   const shares = ['accuracy', 'balancedAccuracy'] as const
@@ -155,7 +146,7 @@ export function proposeScoring(target: Target, order: Sides, isSeries: boolean):
   return [
     set('campaign.training.loss', { type: 'SoftmaxCrossEntropy' }, 'The model predicts a class.'),
     ...(imbalance ? [set('campaign.training.classWeights', 'SquareRoot', imbalance), STORED_WEIGHTS] : []),
-    held,
+    ...held,
     set(
       'campaign.evaluation.metrics',
       [...(imbalance ? shares.toReversed() : shares), 'macroF1', ...ranking],
@@ -170,14 +161,4 @@ function describeImbalance({ label, isUncounted }: Target): string | undefined {
   const counts = [...(label?.values.values() ?? [])].filter((count) => count >= 2 * RARE_ROWS)
   const ratio = Math.max(...counts) / Math.min(...counts)
   return ratio >= IMBALANCE ? `One class is ${Math.round(ratio)} times as frequent as another.` : undefined
-}
-
-function chooseSplit(
-  { fields, holdsOutGroups }: Sides,
-  isSeries: boolean,
-  hasClasses: boolean,
-): keyof typeof SPLITS {
-  if (holdsOutGroups) return 'Groups'
-  if (fields.time || isSeries) return 'Tail'
-  return hasClasses ? 'Stratified' : 'Random'
 }

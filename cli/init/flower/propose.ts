@@ -5,7 +5,6 @@ import { validateUpdateCount } from '#federation/aggregation/preconditions.ts'
 import { MAX_DECLARED_METRICS, MAX_METRIC_NAME_LENGTH, METRIC_NAME } from '#federation/trainer/settings.ts'
 import { formatList } from '#util/text/shorten.ts'
 import type { Commented } from '../commented.ts'
-import { withOfflineSeconds } from '../offline-nodes.ts'
 import type { DryRunReport } from './dry-run.ts'
 import { APP_DIR, RECORDING_FILE } from './files.ts'
 import type { FoundStrategy } from './strategy.ts'
@@ -80,8 +79,7 @@ export function propose(
   }
   const warnings = listWarnings(report, found, names.slice(MAX_DECLARED_METRICS))
   const notes = [...describeSampling(report, perRound), ...listNotes(report)]
-  const campaign = withOfflineSeconds({ fields, comments }, perRound ?? nodes)
-  return { campaign, command, strategy: type, metrics, notes, warnings }
+  return { campaign: { fields, comments }, command, strategy: type, metrics, notes, warnings }
 }
 
 /** Of several names for the loss in one result, the first counts. That of training should be `train_loss`. */

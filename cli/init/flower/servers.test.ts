@@ -99,7 +99,7 @@ it("finds metrics that only the last round has, and records a path in the app's 
 it('maps a share of the nodes if their number is known, and otherwise says that it does not', async () => {
   expect((await judge('FedAvg', 10)).campaign.fields).toMatchObject({
     participants: { perRound: 5 },
-    completion: { minUpdates: 3, offlineSeconds: 60 },
+    completion: { minUpdates: 3 },
   })
   expect((await judge('FedAvg', 0)).notes[0]).toContain('but the campaign asks all')
 })

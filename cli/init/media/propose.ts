@@ -77,7 +77,7 @@ export function proposeForMedia(name: string, data: Media, flags: TargetFlags, m
   }
   const scoring = (): Decision[] => [
     set('model.outputs', [target.output], target.reason),
-    ...proposeScoring(target, { fields: {}, holdsOutGroups: groupBy !== undefined }, false),
+    ...proposeScoring(target, groupBy !== undefined),
     ...(labelColumns ? [SEVERAL_LABELS] : model ? fitOutput(model, target) : []),
   ]
   return {
@@ -194,7 +194,6 @@ function describeMasks(layouts: readonly Layout[], model: ModelPorts | undefined
   return [
     set('model.outputs', output && [{ ...output, ...(classes.length > 0 && { classes }) }]),
     set('campaign.training.loss', { type }, 'The model predicts a class for each pixel.'),
-    set('campaign.evaluation.split', 'Random'),
   ]
 }
 

@@ -7,6 +7,7 @@ import { readModel } from '#training/onnx/read.ts'
 import type { InitFlags } from '../flags.ts'
 import { init } from '../init.ts'
 import { chooseModel } from './choose-model.ts'
+import { getQuorum } from '#crds/federated-round/quorum.ts'
 
 const ROWS = Array.from({ length: 360 }, (_, row) =>
   [(row * 7) % 31, ((row * 11) % 37) / 2, row % 2 ? 'a' : 'b', row % 17 ? 'ok' : 'worn'].join(),
@@ -28,7 +29,8 @@ describe('--model trees', () => {
     [6, undefined, 4, /^(?!.*(online|rebuild))/s],
   ])('protects the histograms of %i nodes as well as it can', async (nodes, histograms, minUpdates, said) => {
     const { text, spec } = await write({ model: 'trees', nodes })
-    expect(spec).toMatchObject({ trainer: { type: 'Trees' }, rounds: 100, completion: { minUpdates } })
+    expect(spec).toMatchObject({ trainer: { type: 'Trees' }, rounds: 100 })
+    expect(spec && getQuorum(spec, nodes)).toBe(minUpdates)
     expect(spec?.trainer?.trees?.histograms).toBe(histograms)
     expect(text).toMatch(said)
   })

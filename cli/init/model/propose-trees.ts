@@ -91,8 +91,6 @@ const PLAIN = [
 ]
 
 function proposeMasks(nodes: number): Decision[] {
-  const minUpdates = Math.max(MIN_MEMBERS, Math.floor(nodes / 2) + 1)
-  const quorum = `A round counts if ${minUpdates} of the ${nodes} nodes finish it: a majority, and at least a group of ${MIN_MEMBERS} for the masks.`
   const all = note('masks', `masked histograms need a group of ${MIN_MEMBERS}`, {
     choice: `all ${MIN_MEMBERS} nodes must be online in every round`,
   })
@@ -102,7 +100,6 @@ function proposeMasks(nodes: number): Decision[] {
       { type: 'Trees' },
       'Nodes mask their histograms, so the hub sees only the sums of groups.',
     ),
-    set('campaign.completion', { minUpdates }, quorum),
     ...(nodes === MIN_MEMBERS ? [all] : []),
   ]
 }

@@ -115,8 +115,7 @@ function proposeCampaign(proposal: Draft, choice: ModelChoice, epsilon: number):
       batchSize,
       `The ${unit}s in a step of an average node. Every node divides by this number.`,
     ),
-    set('campaign.evaluation', { split: 'Random', holdoutFraction }),
-    explain('campaign.evaluation.split', `Each ${unit} is held out by a hash, whatever the others are.`),
+    set('campaign.evaluation', { holdoutFraction }),
     set(
       'campaign.privacy',
       { guarantee },

@@ -11,7 +11,7 @@ import { formatCells } from '../columns/profile.ts'
 import { proposeForColumns } from '../columns/propose.ts'
 import { fixScales } from '../columns/scales.ts'
 import type { ProfiledSource } from '../columns/source.ts'
-import { type Decision, explain, formatRemarks, note, type Remark, set, warn } from '../decisions.ts'
+import { type Decision, formatRemarks, note, type Remark, set, warn } from '../decisions.ts'
 import type { Prepared } from '../prepared.ts'
 import { type Draft, extend, type Proposal, type Step } from '../proposal.ts'
 import { applySettings, type Request } from '../settings.ts'
@@ -160,10 +160,10 @@ function findGroups(sites: Sites, { group }: Request): Pick<Proposal, 'groups'> 
 
 function describeSites({ dataset }: Draft, sites: Sites): Decision[] {
   const remedy = [...sites.values()].every(({ groups }) => groups) ? '' : `: ${WITHHELD}`
-  const split = 'A description does not show the order of the rows, so they are held out at random.'
+  const split = 'they do not show the order of the rows, so rows are held out at random'
   return [
     set('dataset.columns', [...(dataset.columns ?? []), { name: '*', whenUnknown: 'Missing' }], UNKNOWN),
-    ...(dataset.groupBy ? [] : [explain('campaign.evaluation.split', split)]),
+    ...(dataset.groupBy ? [] : [note('descriptions', split)]),
     note('descriptions', `check that no class or input is missing${remedy}`),
   ]
 }

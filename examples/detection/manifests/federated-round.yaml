@@ -11,8 +11,6 @@ spec:
   until: { metric: mAP50, atLeast: 0.95 }
   participants:
     profiles: [detection]
-  completion:
-    offlineSeconds: 60 # with its quorum, a round stops waiting for a node that has been offline this long
   trainer:
     type: Container
     container:

@@ -10,8 +10,6 @@ spec:
   rounds: 5
   participants:
     profiles: [flower]
-  completion:
-    offlineSeconds: 60 # with its quorum, a round stops waiting for a node that has been offline this long
   trainer:
     type: Container
     container:

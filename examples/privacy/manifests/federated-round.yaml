@@ -13,7 +13,6 @@ spec:
   completion:
     minUpdates: 3
     deadlineSeconds: 300
-    offlineSeconds: 60 # with its quorum, a round stops waiting for a node that has been offline this long
   training:
     loss:
       type: SoftmaxCrossEntropy

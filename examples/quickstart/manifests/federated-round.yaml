@@ -7,7 +7,5 @@ spec:
   dataset: pumps
   rounds: 10
   participants: { profiles: [pumps] }
-  completion: { offlineSeconds: 60 } # a round stops waiting for a node that has been offline this long
   training:
-    loss: { type: SoftmaxCrossEntropy }
     optimizer: { type: SGD, learningRate: 0.1 }

@@ -10,8 +10,6 @@ spec:
   rounds: 15
   participants:
     profiles: [sirens]
-  completion:
-    offlineSeconds: 60 # with its quorum, a round stops waiting for a node that has been offline this long
   training:
     loss:
       type: SoftmaxCrossEntropy
