@@ -13,6 +13,7 @@ import type { Sources } from './observe.ts'
 import { Rejections } from './rejections.ts'
 import { getCreatedPodName } from './training-pod/rejected-pods.ts'
 import { deriveEvents } from './status/events.ts'
+import { awaitFirstStatus } from './settings.ts'
 
 export function federatedRoundReconciler(
   sources: Sources,
@@ -31,7 +32,9 @@ export function federatedRoundReconciler(
     },
     subject: (observed) => observed.campaign,
     decide: (observed) =>
-      withAttention(decide(observed), (status) => summarizeCampaign(observed.campaign.spec, status)),
+      withAttention(awaitFirstStatus(observed, decide(observed)), (status) =>
+        summarizeCampaign(observed.campaign.spec, status),
+      ),
     transitions: deriveEvents,
     act: async (action, observed) => {
       if (action.kind === 'deleteCampaign' || action.kind === 'removeFinalizer')

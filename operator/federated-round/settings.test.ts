@@ -20,7 +20,7 @@ import { getOperatorType } from './campaign-types/index.ts'
 import { decide } from './decide.ts'
 import { buildCampaignPlan } from './plan.ts'
 import { identifyCampaign } from './restore/record.ts'
-import { getRoundQuorum, resolveCampaign } from './settings.ts'
+import { awaitFirstStatus, getRoundQuorum, resolveCampaign } from './settings.ts'
 
 describe('an open quorum', () => {
   const campaign = aCampaign({ completion: {} })
@@ -139,6 +139,16 @@ describe('a campaign of 0.6.0', () => {
     },
   })
   const original = resolveCampaign(SOURCES, toResource(stored, { phase: 'Completed' }))
+
+  it('is not told from a new one under an outdated CRD, until that has stored the first status', () => {
+    const plan = (manifest: Manifest, status?: FederatedRoundStatus): string[] => {
+      const observed = anObservation({ campaign: resolveCampaign(SOURCES, toResource(manifest, status)) })
+      return awaitFirstStatus(observed, decide(observed)).actions.map(({ kind }) => kind)
+    }
+    expect(plan(stored)).toEqual(['addFinalizer'])
+    expect(plan(stored, { phase: 'Training' })).toContain('applyCampaign')
+    expect(plan(minimalRound())).toContain('applyCampaign')
+  })
 
   it('passes its plan on to its retrainings', () => {
     const model = { ...aProfile(), namespace: 'default' } as unknown as EdgeModel

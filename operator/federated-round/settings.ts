@@ -11,7 +11,7 @@ import type { FederatedRound, NodeView } from '../runtime/types.ts'
 import { toCampaign } from '../runtime/views.ts'
 import { getPool } from './participants/pool.ts'
 import { findOpenRound } from './progress.ts'
-import type { Observation } from './types.ts'
+import type { Decision, Observation } from './types.ts'
 
 /** @param hasPlan whether the hub may have a plan, although the status shows no round yet */
 export function resolveCampaign(
@@ -27,6 +27,18 @@ export function resolveCampaign(
     fixed: findFixedSettings(resource, hasPlan || (status?.round ?? 0) > 0),
   }
   return toCampaign(resource, resolveSpec(spec, surroundings))
+}
+
+/**
+ * An outdated CRD drops `status.settings`, and the campaign then has the old defaults. The first status shows whether that
+ * happens, so nothing may start before it is stored. Such a CRD fills in the quorum and the split.
+ */
+export function awaitFirstStatus({ campaign }: Observation, decision: Decision): Decision {
+  const { status, spec, written = spec } = campaign
+  const mayBeOutdated = written.completion.minUpdates !== undefined && written.evaluation.split !== undefined
+  if (status?.phase !== undefined || !decision.status || !mayBeOutdated) return decision
+  const actions = decision.actions.filter(({ kind }) => kind === 'addFinalizer')
+  return { ...decision, actions, requeueAfterMs: 0 }
 }
 
 /** Kubernetes sets these taints on a node that has a fault, such as a full disk. */
