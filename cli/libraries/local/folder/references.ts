@@ -1,14 +1,14 @@
 /* Validates references between manifests. Unlike on a cluster, a missing object cannot appear later. */
 import type { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
-import type { EffectiveSpec } from '#crds/federated-round/effective.ts'
+import { type EffectiveSpec, findUndecided } from '#crds/federated-round/effective.ts'
 import { publishesModel } from '#crds/federated-round/spec-access.ts'
 import type { PrivacyBudgetSpec } from '#crds/privacy-budget/privacy-budget.ts'
 import { suggestNames } from '#util/text/close-matches.ts'
 import { hasLabels } from '#operator/federated-round/participants/profile-errors.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 import { toDataProfile } from '#operator/runtime/views.ts'
-import { type Finding, inField } from './finding.ts'
+import { type Finding, inField, locate } from './finding.ts'
 import { listRoles } from './roles.ts'
 
 export interface CampaignManifests {
@@ -112,8 +112,14 @@ export function validateCampaignRefs(folder: string, { profiles, models, rounds 
     }
     return errors
   })
+  if (findings.length === 0) return rounds.flatMap(validateLoss)
   // Both roles name the model.
   return [...new Map(findings.map((finding) => [JSON.stringify(finding), finding])).values()]
+}
+
+function validateLoss(round: Parts['rounds'][number]): Finding[] {
+  const message = findUndecided(round.spec)
+  return message === undefined ? [] : [locate(round, 'spec.training.loss', message)]
 }
 
 /** Rejects a suspended campaign: a local run cannot resume it and would wait forever. */
