@@ -61,7 +61,7 @@ it.for([
 it('frees a waiting campaign when the field is set, as why advises', async ({ annotate }) => {
   // The test needs a round that waits for the lost node, but the cut may happen during an evaluation. Keep evaluations
   // short, so that the next round selects the node before Kubernetes marks it NotReady.
-  const spec = { completion: { minUpdates: 3 }, evaluation: { deadlineSeconds: 3 } }
+  const spec = { completion: { offlineSeconds: 604800 }, evaluation: { deadlineSeconds: 3 } }
   const ref = await startCampaign('patched', '', spec)
   const cutMs = await cutNode(ref)
   const { round, message } = await waitUntilNamed(ref)

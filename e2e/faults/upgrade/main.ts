@@ -26,7 +26,10 @@ import { loadRelease } from './released.ts'
 
 const MINUTE = 60_000
 const DIGITS = { namespace: TREES.namespace, name: EXAMPLE }
-const MUST_DELETE_CAMPAIGN = EXPECTED_OBSTACLES.some((each) => each.startsWith('FederatedRound '))
+// A finished campaign may stay if it only leaves settings open.
+const MUST_DELETE_CAMPAIGN = EXPECTED_OBSTACLES.some(
+  (each) => each.startsWith('FederatedRound ') && !each.includes('not set, and would'),
+)
 const topology = {
   ...defaultTopology,
   nodes: defaultTopology.nodes.slice(0, 3),

@@ -1,5 +1,5 @@
-// The objects that the upgrade test creates with the working version, and then keeps through a rollback. The working
-// version has no new manifest field yet. When it gets one, use it here and list it in EXPECTED_OBSTACLES.
+// The objects that the upgrade test creates with the working version, and then keeps through a rollback. Use each new
+// manifest field and default here, and list it in EXPECTED_OBSTACLES.
 import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -13,7 +13,10 @@ import { edgeNodes } from '#e2e/product/install.ts'
 export const TREES = { namespace: 'upgrade', name: 'trees' }
 
 /** What `tributary rollback-check` must list for the previous release, such as `FederatedRound trees spec.rounds`. */
-export const EXPECTED_OBSTACLES: readonly string[] = []
+export const EXPECTED_OBSTACLES: readonly string[] = [
+  'FederatedRound trees spec.evaluation.split: not set, and would become Tail',
+  'FederatedRound version-3 spec.training.gradientClipping: not set, and would be off',
+]
 
 const TIMEOUT_MS = 15 * 60_000
 const DATA_FILE = '/srv/tributary/trees/samples.csv'
