@@ -188,7 +188,7 @@ function checkAugmentation({ campaign, model }: Observation): Situation | undefi
 }
 
 /** The hub's failures that have advice of their own. */
-const OWN_REASONS = ['VersionNotFound', 'BaseReplaced', 'SumOverflow'] as const
+const OWN_REASONS = ['VersionNotFound', 'BaseReplaced', 'SumOverflow', 'MixedColumns'] as const
 
 function checkHubFailure({ hub }: Observation): Situation | undefined {
   if (hub.kind !== 'known' || hub.state.failureReason === '') return undefined
