@@ -108,7 +108,7 @@ async function participate(options: TrainOptions, privacy?: PodPrivacy): Promise
   const recordUpdate = async () => await privacy?.recordUpdate(outbox)
   const callbacks = { notify, reportKept, onAccepted, hasSeenController, recordUpdate }
   const { minCount, isEvaluator } = options
-  const comparison = options.protection?.guarantee ? undefined : new BaseComparison()
+  const comparison = options.protection?.guarantee ? undefined : new BaseComparison(options.historyDir)
   const settings = { retrains: splitsInBlocks(options), minCount, isEvaluator, comparison }
   const context: WorkContext = { ...shared, ...files, ...callbacks, ...settings, trainer, http: uplink }
   let isFinished = false

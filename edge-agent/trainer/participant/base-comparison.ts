@@ -5,10 +5,12 @@ import type { InitialEvaluation, NodeComparison, ScoredBase } from '#federation/
 import { listGraphBlobs } from '#federation/wire/graphs.ts'
 import type { BlobReference } from '#federation/wire/blob-files.ts'
 import { requireField } from '#federation/wire/training-failures.ts'
+import { digestHex } from '#util/digest.ts'
 
 import type { EvaluateJob, EvaluateJobResult, ModelFiles, Trainer } from '../jobs.ts'
-import { PERSONAL_MODEL } from '../onnx/state-keys.ts'
+import { LOCAL_PARAMETERS, PERSONAL_MODEL } from '../onnx/state-keys.ts'
 import { resolveGraphFiles } from './graph-files.ts'
+import { LocalArchive } from './local-archive.ts'
 
 export interface ComparisonRequest {
   readonly trainer: Pick<Trainer<ModelFiles>, 'evaluate'>
@@ -22,18 +24,25 @@ export interface ComparisonRequest {
 }
 
 export class BaseComparison {
+  readonly #archive: LocalArchive | undefined
   #known: { readonly digest: string | undefined; readonly base: InitialEvaluation } | undefined
+
+  /** @param historyDir see ThreadSettings */
+  constructor(historyDir?: string) {
+    this.#archive = historyDir === undefined ? undefined : new LocalArchive(historyDir)
+  }
 
   /** Returns undefined if the node has no held-out samples, or if they changed between the two evaluations. */
   async compare(request: ComparisonRequest): Promise<NodeComparison | undefined> {
     const { trainer, evaluated, signal } = request
     if (evaluated.samples === 0) return undefined
     const job = toComparisonJob(request.job)
+    const state = await this.#recallState(request)
     const { isRemovable = false, isLarge = false } = evaluated.overlap ?? {}
     const needsOwn = isRemovable || evaluated.hasWeightedLoss === true || PERSONAL_MODEL in request.job.state
     const result = needsOwn ? await trainer.evaluate(job, signal) : evaluated
     if (!this.#known || this.#known.digest !== result.heldOutDigest) {
-      const base = await trainer.evaluate({ ...job, ...(await locateBase(request)), state: {} }, signal)
+      const base = await trainer.evaluate({ ...job, ...(await locateBase(request)), state }, signal)
       this.#known = { digest: base.heldOutDigest, base: pickScores(base) }
     }
     if (this.#known.digest !== result.heldOutDigest) return undefined
@@ -41,6 +50,16 @@ export class BaseComparison {
       base: { ...this.#known.base, ...(isLarge && !isRemovable && { wasTrainedOn: true }) },
       ...(needsOwn && { result: pickScores(result) }),
     }
+  }
+
+  /** Without the archive, the base version is evaluated as its file is. */
+  async #recallState({ job, base }: ComparisonRequest): Promise<EvaluateJob['state']> {
+    const local = job.state[LOCAL_PARAMETERS]
+    if (local === undefined || !base.parameters) return {}
+    const own = await this.#archive
+      ?.exchange(local, job.parameters, digestHex(base.parameters.digest))
+      .catch(() => undefined)
+    return own === undefined ? {} : { [LOCAL_PARAMETERS]: own }
   }
 }
 
