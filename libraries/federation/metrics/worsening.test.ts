@@ -9,7 +9,7 @@ function compare(samples: number, pairs: Pairs, more: Partial<ComparedScores> = 
   return { samples, base: pick(0), metrics: pick(1), ...more }
 }
 
-const SEEN = { wasTrainedOn: true, baseline: { accuracy: 0.6 } }
+const SEEN = { wasTrainedOn: true, baseline: { accuracy: 0.6, balancedAccuracy: 0.5 } }
 const RARE: Pairs = { accuracy: [0.98, 0.9], balancedAccuracy: [0.8, 0.86], loss: [0.06, 0.3] }
 
 it.each<[string, ComparedScores, string | undefined]>([
@@ -46,20 +46,45 @@ it.each<[string, ComparedScores, string | undefined]>([
   ["a trainer's negative loss", compare(300, { loss: [-10, -9] }), undefined],
   [
     'samples that the base knows by heart',
-    compare(300, { accuracy: [1, 0.58], loss: [0.01, 0.7] }, SEEN),
+    compare(300, { accuracy: [1, 0.7], loss: [0.01, 0.7] }, SEEN),
     undefined,
   ],
   [
-    'such samples, below the baseline',
-    compare(300, { accuracy: [1, 0.25], loss: [0.01, 2] }, SEEN),
+    'such samples, at the baseline',
+    compare(300, { accuracy: [1, 0.6], loss: [0.01, 0.7] }, SEEN),
     'accuracy',
   ],
   ['a trade for a rare class without class weights', compare(900, RARE, { balancedSamples: 60 }), 'accuracy'],
+  ['such samples, with a huge loss', compare(300, { accuracy: [0.97, 0.97], loss: [0.1, 15] }, SEEN), 'loss'],
   ['no metrics', compare(300, {}), undefined],
 ])('judges %s', (_name, scores, metric) => {
   expect(findWorsening(scores, false)?.metric).toBe(metric)
 })
 
-it('accepts what class weights are meant to trade', () => {
-  expect(findWorsening(compare(900, RARE, { balancedSamples: 60 }), true)).toBeUndefined()
+const BASELINE = { baseline: { accuracy: 0.95, balancedAccuracy: 0.5 }, balancedSamples: 8 }
+
+it.each<[string, Pairs, Partial<ComparedScores>, string | undefined]>([
+  ['the intended trade', RARE, BASELINE, undefined],
+  [
+    'a base that guesses the majority',
+    { accuracy: [0.95, 0.6], balancedAccuracy: [0.5, 0.5], loss: [0.3, 0.7] },
+    BASELINE,
+    undefined,
+  ],
+  ['such a base on nodes without statistics', { accuracy: [0.95, 0.7], loss: [0.45, 0.6] }, {}, undefined],
+  [
+    'a huge loss after such a base',
+    { accuracy: [0.95, 0.95], balancedAccuracy: [0.5, 0.5], loss: [0.3, 9] },
+    BASELINE,
+    'loss',
+  ],
+  [
+    'a uniform guess after a good base',
+    { accuracy: [0.9, 0.5], balancedAccuracy: [0.9, 0.5], loss: [0.2, 0.69] },
+    BASELINE,
+    'accuracy',
+  ],
+  ['the same on nodes without statistics', { accuracy: [0.9, 0.5], loss: [0.2, 0.69] }, {}, 'accuracy'],
+])('with class weights, judges %s', (_name, pairs, more, metric) => {
+  expect(findWorsening(compare(200, pairs, more), true)?.metric).toBe(metric)
 })

@@ -3,7 +3,7 @@
 import type { Comparison } from '../wire/generated/tributary.ts'
 
 /** In the order in which they are named as the cause. */
-export const COMPARED_METRICS = ['accuracy', 'balancedAccuracy', 'loss', 'meanSquaredError'] as const
+export const COMPARED_METRICS = ['accuracy', 'loss', 'balancedAccuracy', 'meanSquaredError'] as const
 type ComparedMetric = (typeof COMPARED_METRICS)[number]
 
 /** Why a node that evaluated a round is not in its comparison. */
@@ -34,27 +34,51 @@ const MIN_BASELINE_SHARE = 0.002
 
 /** Returns the metric that is clearly worse, unless the model has gained something in return. */
 export function findWorsening(scores: ComparedScores, hasClassWeights: boolean): Worsening | undefined {
-  const { metrics, base } = scores
-  const bar = getBar(scores)
+  const { metrics, base, wasTrainedOn } = scores
+  // A base version may know these samples by heart, so any useful model might be its equal on others.
+  if (wasTrainedOn && !isUseless(scores)) return undefined
+  const bar = hasClassWeights ? getWeightedBar(scores) : base
   const metric = COMPARED_METRICS.find((name) => isClearlyWorse(name, metrics, bar, scores))
   const getChange = (name: ComparedMetric): number => (metrics[name] ?? NaN) - (base[name] ?? NaN)
   const hasGained =
     getChange('loss') < 0 ||
     // Class weights give up loss and accuracy for this metric.
-    (hasClassWeights &&
-      (metrics['balancedAccuracy'] ?? NaN) - (bar['balancedAccuracy'] ?? NaN) > MIN_SHARE) ||
-    COMPARED_METRICS.some((name) => isClearlyWorse(name, bar, metrics, scores))
+    (hasClassWeights && getChange('balancedAccuracy') > MIN_SHARE) ||
+    COMPARED_METRICS.some((name) => isClearlyWorse(name, base, metrics, scores))
   return metric && !hasGained
     ? { metric, value: metrics[metric] ?? NaN, base: base[metric] ?? NaN }
     : undefined
 }
 
-/** A base version may know the samples that it was trained on by heart. It then counts as no better than the baseline. */
-function getBar({ base, baseline = {}, wasTrainedOn }: ComparedScores): Comparison['base'] {
-  if (!wasTrainedOn) return base
-  const cap = (name: string, value: number): number =>
-    (name === 'meanSquaredError' ? Math.max : Math.min)(value, base[name] ?? NaN)
-  return Object.fromEntries(Object.entries(baseline).map(([name, value]) => [name, cap(name, value)]))
+/**
+ * An untrained model that happens to guess the majority has a good accuracy and loss. Class weights give those up on
+ * purpose, so against such a base version the loss counts only beyond that of a uniform guess.
+ */
+function getWeightedBar({ base, baseline = {} }: ComparedScores): Comparison['base'] {
+  const { accuracy: _accuracy, ...others } = base
+  const { loss = NaN } = base
+  const uniformLoss = getUniformLoss(baseline) || Math.LN2
+  const isUseful =
+    'balancedAccuracy' in baseline ? !isUseless({ metrics: base, baseline }) : loss < uniformLoss / 2
+  return isUseful ? base : { ...others, loss: Math.max(loss, uniformLoss) }
+}
+
+/** A constant prediction has a balanced accuracy of 1 / classes. NaN without a baseline. */
+const getUniformLoss = (baseline: Comparison['baseline']): number =>
+  -Math.log(baseline['balancedAccuracy'] ?? NaN)
+
+/** Whether the model is no better than the baseline, or has twice the loss of giving all classes the same chance. */
+function isUseless({ metrics, baseline = {} }: Pick<ComparedScores, 'metrics' | 'baseline'>): boolean {
+  const isBeaten = ([name, trivial]: [string, number]): boolean =>
+    name === 'meanSquaredError'
+      ? (metrics[name] ?? NaN) < (1 - MIN_SHARE) * trivial
+      : (metrics[name] ?? NaN) > trivial + MIN_SHARE
+  const uniformLoss = getUniformLoss(baseline)
+  const known = Object.entries(baseline)
+  return (
+    (known.length > 0 && !known.some(isBeaten)) ||
+    (uniformLoss > 0 && (metrics['loss'] ?? NaN) > 2 * uniformLoss)
+  )
 }
 
 /** A missing value is NaN, which fails every comparison. */
