@@ -91,7 +91,7 @@ export async function saveResults(
   })
 }
 
-/** Names the models whose agents still have the user's own file, because mustImprove withheld the result. */
+/** Names the models whose agents still have the user's own file, because the result was withheld. */
 function listUnchanged({ caches }: LocalCampaign): string[] {
   const names = caches.campaigns.list(isWithheld).map(({ spec }) => spec.modelRef?.name)
   return caches.models

@@ -172,7 +172,7 @@ describe('simulated jobs', () => {
     // As the weight grows, the squared errors of the huge held-out rows exceed float32.
     const row = (index: number) =>
       index % 1000 < 96 ? { p: 1, q: 0, label: 5 } : { p: 4e18, q: 0, label: 0 }
-    const rounds = { grow: { ...train('MeanSquaredError', 0.01), rounds: 5 } }
+    const rounds = { grow: { ...train('MeanSquaredError', 0.01), rounds: 5, publishAnyway: true } }
     const { runs, output } = await simulateJob({ ...REGRESSION, row, rounds })
     const all = runs[0]?.rounds ?? []
     const final = runs[0]?.final

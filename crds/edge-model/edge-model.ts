@@ -2,7 +2,7 @@
 import * as z from 'zod'
 import { Coverage, CoverageColumn } from '../common/coverage-fields.ts'
 import { QuantizationVerdict } from '#training/tflite/quantized/verdict.ts'
-import { Conditions, LabelSelector, ObservedGeneration } from '../common/kubernetes.ts'
+import { LabelSelector, ObservedGeneration, withDetails } from '../common/kubernetes.ts'
 import { Inputs, inputsRules } from './inputs.ts'
 import { Outputs } from './outputs.ts'
 import { PrivacyStatus } from './privacy.ts'
@@ -13,7 +13,7 @@ import { Retraining, RetrainingStatus } from './retraining.ts'
 import { Rollout, RolloutStatus } from './rollout.ts'
 import { OriginStatus, Promotion, Source, SourceStatus } from './source.ts'
 import { validations } from '../common/rules.ts'
-import { Attention, ParticipantDetails } from '../problems/details.ts'
+import { Attention, ModelDetails, ParticipantDetails } from '../problems/details.ts'
 
 /** Parses a configmap:// storageUri into name and key; undefined for any other URI. */
 export function parseConfigMapUri(storageUri: string): { name: string; key: string } | undefined {
@@ -211,9 +211,9 @@ export const EdgeModelStatus = z
     history: HistoryStatus.optional(),
     rollout: RolloutStatus.optional(),
     retraining: RetrainingStatus.optional(),
-    conditions: Conditions.optional().describe(
-      'Conditions; docs/reference/api.md lists the types and reasons.',
-    ),
+    conditions: withDetails(ModelDetails)
+      .optional()
+      .describe('Conditions; docs/reference/api.md lists the types and reasons.'),
   })
   .describe('Observed state.')
 export type EdgeModelStatus = z.output<typeof EdgeModelStatus>

@@ -2,6 +2,7 @@
 import * as z from 'zod'
 import { Aggregation, aggregationRules } from './aggregation.ts'
 import { Completion, completionRules } from './completion.ts'
+import { PublishAnyway } from './comparison.ts'
 import { Hierarchy, hierarchyRules } from './hierarchy.ts'
 import { LateUpdates, lateUpdatesRules } from './late-updates.ts'
 import { ObjectName, ResourceRequirements, Toleration } from '../common/kubernetes.ts'
@@ -113,6 +114,7 @@ export const FederatedRoundSpec = z
       .describe(
         'When the merged model is published as a new version of the EdgeModel. BestRound: when the campaign completes, it publishes the round with the best until.metric. If `until` is unset, that is the round with the lowest loss.',
       ),
+    publishAnyway: PublishAnyway.optional(),
     template: PodTemplate,
   })
   .meta(

@@ -2,6 +2,7 @@
 import * as z from 'zod'
 import { CoverageColumn } from '../common/coverage-fields.ts'
 import { Attention, CampaignDetails, ParticipantDetails } from '../problems/details.ts'
+import { ComparisonStatus } from './comparison.ts'
 import { DataStatus } from './data-status.ts'
 import { ATOMIC, ObservedGeneration, withDetails } from '../common/kubernetes.ts'
 import { StatusRound } from '../round-summary/stored.ts'
@@ -171,6 +172,7 @@ export const FederatedRoundStatus = z
     evaluation: EvaluationStatus.optional(),
     evaluators: EvaluatorsStatus.optional(),
     initial: InitialStatus.optional(),
+    comparison: ComparisonStatus.optional(),
     best: BestStatus.optional(),
     heldOutChangedIn: HeldOutChangedIn.optional(),
     statistics: StatisticsStatus.optional(),

@@ -22,7 +22,20 @@ export const Attention = z
 
 const Cause = z.string().max(64).optional()
 
+export const ModelDetails = z.object({
+  scores: z
+    .object({
+      metric: z.string().max(63).describe('Name of the metric.'),
+      value: z.number().describe('Score of the result.'),
+      base: z.number().describe('Score of the version that the campaign started from.'),
+      baseVersion: z.int().describe('That version.'),
+    })
+    .optional()
+    .describe('The scores for which a result was not published.'),
+})
+
 export const CampaignDetails = z.object({
+  ...ModelDetails.shape,
   cause: Cause.describe("The EdgeModel's reason, or the reason of the wait that timed out."),
   node: z.string().max(253).optional().describe('The first node that the message blames.'),
   matchingNodes: z.int().optional().describe('Nodes that the selectors match.'),

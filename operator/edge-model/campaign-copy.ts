@@ -33,6 +33,8 @@ export function buildCampaignCopy(
   model: EdgeModel,
   { name, reason }: { name: string; reason: string },
 ): Applied<FederatedRoundResource> {
+  // The user has accepted one worse result, and not all later ones.
+  const { publishAnyway: _once, ...inherited } = written
   const owner = { apiVersion: API_VERSION, kind: 'EdgeModel', name: model.name, uid: model.uid }
   return {
     apiVersion: API_VERSION,
@@ -51,6 +53,6 @@ export function buildCampaignCopy(
       },
       ownerReferences: [{ ...owner, controller: true, blockOwnerDeletion: false }],
     },
-    spec: { ...written, suspend: false },
+    spec: { ...inherited, suspend: false },
   }
 }

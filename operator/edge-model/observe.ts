@@ -1,4 +1,5 @@
 // Gathers the input for an EdgeModel decision from the caches and the hub.
+import { findCondition } from '#crds/common/find-condition.ts'
 import { REASON_ANNOTATION } from '#crds/common/names.ts'
 import { servesPersonalized } from '#crds/federated-round/personalization.ts'
 import { tryHubCall } from '../hub-client/hub-result.ts'
@@ -37,6 +38,14 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
     campaigns,
     personalizedCampaigns: listCampaignUids(sources, model, ({ spec }) => servesPersonalized(spec)),
     refits: listCampaignUids(sources, model, ({ isRefit }) => isRefit === true),
+    withheld: sources.campaigns
+      .list(
+        (each) =>
+          each.metadata.namespace === model.namespace &&
+          each.spec.modelRef?.name === model.name &&
+          findCondition(each, 'Improved') !== undefined,
+      )
+      .map((each) => toObserved(each)),
     guaranteedCampaigns: sources.campaigns
       .list(
         ({ metadata, spec }) =>

@@ -39,6 +39,7 @@ import {
 } from './staged-rollout.ts'
 import { buildTfliteConditions, toQuantizationStatus } from './tflite-form.ts'
 import { buildFormatStatus, buildSettingsConditions, hasWeightsOnly } from './weights-only.ts'
+import { buildWithheldConditions } from './withheld.ts'
 
 export function buildStatus(
   observed: Observation,
@@ -64,6 +65,7 @@ export function buildStatus(
   const conditions = [
     ...buildConditions(observed, rollout),
     ...buildTrustConditions(observed),
+    ...buildWithheldConditions(observed, state),
     ...buildSourceConditions(observed, state !== undefined),
     ...buildChangedFileConditions(observed, state !== undefined),
     ...buildNameConflictConditions(observed, serving),

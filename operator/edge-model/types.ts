@@ -28,6 +28,8 @@ export interface Observation {
   personalizedCampaigns?: readonly string[]
   /** UIDs of the model's campaigns that are refits (see REFIT_ANNOTATION). */
   refits?: readonly string[]
+  /** The model's campaigns whose result is not published. */
+  withheld?: readonly Pick<FederatedRound, 'name' | 'uid' | 'createdAt' | 'status'>[]
   /** The campaigns that train this model with a guarantee. */
   guaranteedCampaigns?: readonly Pick<CampaignView, 'spec'>[]
   /** Other EdgeModels whose serving name collides with this model's short or qualified name. */

@@ -29,6 +29,7 @@ import { updateRecord } from './restore/update-record.ts'
 import { describeRejection, getReportedRejection } from './training-pod/rejected-pods.ts'
 import { discardRestoredProgress, findLostProgress } from './restore/restore.ts'
 import { withBudgets, withReturn } from './budget/actions.ts'
+import { planLatePublication, withPublishAnyway } from './publish-anyway.ts'
 import { getRequeueDelay } from './requeue.ts'
 import type { Situation } from './situation.ts'
 import type { Waiting } from './waiting.ts'
@@ -62,14 +63,18 @@ export function decide(rawObservation: Observation): Decision {
   const rejection = isBetweenRounds
     ? getReportedRejection(observation)
     : describeRejection(observation, actions)
-  const built = buildStatus(observation, situation, placed, rejection)
+  const built = withPublishAnyway(observation, buildStatus(observation, situation, placed, rejection))
   const status = situation.kind === 'ended' ? withIgnoredEdits(observation, built) : built
   const retained = findRetainedPods(observation, status)
   const requeueMs = getRequeueDelay(observation, situation, retainUntil ?? retained.until)
   const isRetained = (action: Action): boolean =>
     action.kind === 'deletePod' && retained.names.has(action.name)
   return withBudgets(observation, situation, {
-    actions: [...actions.filter((action) => !isRetained(action)), ...updateRecord(observation, status)],
+    actions: [
+      ...actions.filter((action) => !isRetained(action)),
+      ...updateRecord(observation, status),
+      ...planLatePublication(observation, status),
+    ],
     status,
     ...(requeueMs === undefined ? {} : { requeueAfterMs: requeueMs }),
   })

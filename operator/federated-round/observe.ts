@@ -8,8 +8,8 @@ import type { HubClient } from '#operator/hub-client/hub-client.ts'
 import type { Caches } from '../runtime/caches.ts'
 import type { Selection } from '#operator/kube/api.ts'
 import type { Pod } from '#operator/kube/resources.ts'
-import type { ObjectRef } from '#operator/kube/types.ts'
-import { COMPONENTS, LABELS } from '#crds/common/names.ts'
+import type { ObjectMeta, ObjectRef } from '#operator/kube/types.ts'
+import { COMPONENTS, LABELS, REFIT_ANNOTATION } from '#crds/common/names.ts'
 import { ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { ModelState } from '#federation/wire/generated/tributary.ts'
 import { getSpecMasking } from '#federation/privacy/settings-from-spec.ts'
@@ -66,6 +66,7 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
   const basics: Observation = {
     now: sources.now(),
     campaign,
+    ...observeFirstCampaign(sources, resource.metadata),
     model: model && !model.metadata.deletionTimestamp ? await fetchModelView(sources.hub, model) : undefined,
     ...observeProfiles(sources, campaign),
     nodes,
@@ -90,6 +91,15 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
       ? { ...planned, ...(await fetchCompletionRecord(sources, campaign)) }
       : planned
   return { ...observed, budgets: await observeBudgets(sources, observed) }
+}
+
+function observeFirstCampaign(
+  { campaigns }: Sources,
+  { namespace, annotations }: ObjectMeta,
+): Pick<Observation, 'firstCampaign'> {
+  const name = annotations?.[REFIT_ANNOTATION]
+  const first = name === undefined ? undefined : campaigns.get({ namespace, name })
+  return first ? { firstCampaign: { name: first.metadata.name, status: first.status } } : {}
 }
 
 function observeProfiles(
@@ -174,6 +184,7 @@ async function fetchModelView(hub: HubClient, model: EdgeModelResource): Promise
     message: describeAdmission(state),
     blocker: findBlocker(state),
     agents: state.agents,
+    lineage: state,
     parameterCount: state.parameterCount,
     // Agents store safetensors versions without loading them.
     servedBytes: isWeightsOnly(state) ? undefined : model.spec.serving && state.versions[0]?.size,

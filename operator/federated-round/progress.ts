@@ -11,6 +11,7 @@ import type {
 } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { getOperatorType } from './campaign-types/index.ts'
+import { findNewerVersion } from '../runtime/newer-version.ts'
 import type { Observation } from './types.ts'
 import { findObjection, formatDecidingMetric, getDecidingValue } from './scores.ts'
 
@@ -99,11 +100,14 @@ export function findRoundToPublish(observed: Observation, done: RoundState): num
 
 /** Why the campaign's result so far may not be published, although it is finite. */
 export function findWithheld(observed: Observation, done: RoundState): Problem | undefined {
-  const { campaign, hub } = observed
+  const { campaign, hub, model } = observed
   const result = findResultRound(observed, done)
   // An edit of the campaign must not call a version unpublished that exists.
   if (!result || hub.kind !== 'known' || hub.state.publishedRound === result.round) return undefined
-  return findObjection(campaign.spec, result, hub.state.baseVersion)
+  const { baseVersion } = hub.state
+  const isForced = campaign.spec.publishAnyway && !findNewerVersion(model?.lineage, campaign.uid, baseVersion)
+  const publishes = publishesModel(campaign.spec) && campaign.spec.publish !== 'Never'
+  return publishes && !isForced ? findObjection(observed, result, baseVersion) : undefined
 }
 
 /** Returns the round whose model is the campaign's result so far; undefined if no round is finite. */

@@ -1,4 +1,5 @@
 // When a campaign is reconciled again if nothing wakes it. Pure.
+import { awaitsPublication } from './publish-anyway.ts'
 import type { Situation } from './situation.ts'
 import type { Observation } from './types.ts'
 
@@ -7,6 +8,7 @@ const REQUEUE_MS = 15_000
 /** The same for a wait whose end is known. */
 const SCHEDULED_REQUEUE_MS = 600_000
 const COMPILING_REQUEUE_MS = 1000
+const PUBLISHING_REQUEUE_MS = 2000
 const RECORD_RETRY_MS = 300_000
 
 export function getRequeueDelay(
@@ -14,6 +16,7 @@ export function getRequeueDelay(
   situation: Situation,
   retainUntil: number | undefined,
 ): number | undefined {
+  if (awaitsPublication(observation)) return PUBLISHING_REQUEUE_MS
   // Poll while the hub is unreachable, so that the completion record is eventually stored there.
   if (situation.kind === 'ended' && retainUntil === undefined)
     return observation.hub.kind === 'unreachable' ? RECORD_RETRY_MS : undefined

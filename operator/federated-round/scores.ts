@@ -1,10 +1,17 @@
-// What the evaluators' scores decide. Pure.
+// What the scores of a round decide: those of the evaluators, and the comparison with the base version. Pure.
+import { findCondition } from '#crds/common/find-condition.ts'
 import { getMetricDirection } from '#crds/federated-round/metric-direction.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getBestMetric } from '#crds/federated-round/spec-access.ts'
-import type { Problem } from '#crds/problems/problems.ts'
+import { hasClassWeights } from '#crds/federated-round/training.ts'
+import type { Problem, Reason } from '#crds/problems/problems.ts'
 import { roundValue } from '#crds/round-summary/rounding.ts'
+import { findWorsening, type Worsening } from '#federation/metrics/worsening.ts'
 import type { EvaluationSummary, Scores } from '#federation/wire/generated/tributary.ts'
+import type { Observation } from './types.ts'
+
+/** Secure aggregation hides how many samples a node holds out. Assuming few widens the margins for noise. */
+const ASSUMED_SAMPLES = 20
 
 /** A trainer's metric may have the name of an inherited property, such as `constructor`. */
 export function getMetric({ metrics }: Pick<EvaluationSummary, 'metrics'>, name: string): number | undefined {
@@ -38,23 +45,59 @@ export function compareWithBase(
   return { value, base, isBetter: direction === 'Higher' ? value > base : value < base }
 }
 
-/** Why evaluators.mustImprove keeps the round from being published; undefined if it does not. */
+/** The one decision on whether a round may replace the base version. Returns why it may not. */
 export function findObjection(
-  spec: FederatedRoundSpec,
-  { round, scores }: EvaluationSummary,
+  { campaign, firstCampaign }: Pick<Observation, 'campaign' | 'firstCampaign'>,
+  result: EvaluationSummary,
   baseVersion: number,
 ): Problem | undefined {
-  if (!spec.evaluators?.mustImprove) return undefined
-  const compared = compareWithBase(spec, scores)
-  if (compared?.isBetter) return undefined
-  const name = getBestMetric(spec)
+  const { spec, isRefit } = campaign
+  const { round, scores } = result
   const start = `round ${round} was not published, because`
-  if (compared) {
-    const message = `${start} its ${name} on the evaluators' data is ${roundValue(compared.value)}, and that of version ${baseVersion} is ${roundValue(compared.base)}`
-    return { reason: 'NotImproved', message }
+  const object = (reason: Reason, data: string, found: Worsening | undefined): Problem | undefined => {
+    if (!found) return undefined
+    const [value = 0, base = 0] = [found.value, found.base].map((score) => roundValue(score))
+    const message = `${start} its ${found.metric} on ${data} is ${value}, and that of version ${baseVersion} is ${base}`
+    return { reason, message, details: { scores: { metric: found.metric, value, base, baseVersion } } }
   }
-  const message = `${start} the evaluators could not compare it with version ${baseVersion}: ${explainNoScore(scores, name)}`
-  return { reason: 'NotCompared', message }
+  const compared = compareWithBase(spec, scores)
+  const metric = getBestMetric(spec)
+  if (spec.evaluators?.mustImprove && !compared?.isBetter) {
+    const message = `${start} the evaluators could not compare it with version ${baseVersion}: ${explainNoScore(scores, metric)}`
+    return (
+      object('NotImproved', "the evaluators' data", compared && { metric, ...compared }) ?? {
+        reason: 'NotCompared',
+        message,
+      }
+    )
+  }
+  return (
+    (isRefit
+      ? inheritObjection(firstCampaign, start)
+      : object('WorseThanBase', 'the held-out samples', judgeHeldOut(spec, result))) ??
+    object(
+      'WorseThanBase',
+      "the evaluators' data",
+      scores?.basis ? findWorsening(scores, hasClassWeights(spec.training)) : undefined,
+    )
+  )
+}
+
+/** A refit holds out too few samples for a comparison, and repeats what its first campaign did. */
+function inheritObjection(first: Observation['firstCampaign'], start: string): Problem | undefined {
+  const withheld = first && findCondition(first, 'Improved')
+  if (withheld?.reason !== 'WorseThanBase') return undefined
+  const message = `${start} it is a refit of ${first?.name}, whose ${withheld.message}`
+  return { reason: 'WorseThanBase', message, details: withheld.details }
+}
+
+export function judgeHeldOut(
+  spec: FederatedRoundSpec,
+  { comparison }: EvaluationSummary,
+): Worsening | undefined {
+  if (!comparison?.nodes) return undefined
+  const samples = comparison.samples || comparison.nodes * ASSUMED_SAMPLES
+  return findWorsening({ ...comparison, samples }, hasClassWeights(spec.training))
 }
 
 export function explainNoScore(scores: Scores | undefined, name: string): string {

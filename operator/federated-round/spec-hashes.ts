@@ -9,10 +9,13 @@ import { toSortedJson } from '#util/sorted-json.ts'
 
 const hashValue = (value: unknown): string => hash('sha256', toSortedJson(value)).slice(0, 8)
 
-/** Hashes each top-level field of the spec except `suspend`, because a backup restores ended campaigns as suspended. */
+/** A backup restores ended campaigns as suspended, and `publishAnyway` also applies after the end. */
+const UNHASHED_FIELDS = ['suspend', 'publishAnyway']
+
+/** Hashes each top-level field of the spec. */
 export const hashFields = memoize((spec: FederatedRoundSpec): Record<string, string> => {
   const fields = Object.entries<unknown>(spec).filter(
-    ([name, value]) => name !== 'suspend' && value !== undefined,
+    ([name, value]) => !UNHASHED_FIELDS.includes(name) && value !== undefined,
   )
   return Object.fromEntries(fields.map(([name, value]) => [name, hashValue(value)]))
 })

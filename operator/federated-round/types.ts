@@ -3,6 +3,7 @@ import type {
   AgentState,
   CampaignPlan,
   CampaignState,
+  ModelState,
   PlanningState,
   PublishRequest,
   SurveyPlan,
@@ -27,6 +28,8 @@ export interface ModelView {
   /** The hub has not received spec.rollout yet, so it would send a new version to all nodes at once. */
   awaitsRollout?: boolean
   spec?: EdgeModelSpec
+  /** Absent while the hub's history is unknown or unverified. */
+  lineage?: Pick<ModelState, 'versions' | 'rollout'>
   /** The UID that versions are signed for, if the EdgeModel's status has one. It differs after an adoption. */
   signedUid?: string | undefined
   /** The name of the campaign that the model's spec.retraining uses as the template for retrainings. */
@@ -60,6 +63,8 @@ export interface ObservedBudgets {
 export interface Observation {
   now: number
   campaign: FederatedRound
+  /** The campaign that a refit repeats, if it still exists. */
+  firstCampaign?: Pick<FederatedRound, 'name' | 'status'> | undefined
   model: ModelView | undefined
   /** Those of the participants. */
   profiles: DataProfile[]

@@ -57,6 +57,7 @@ export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
     caches.campaigns.subscribe((change) => {
       queues.campaigns.add(change.key)
       wakeRetraining(caches, queues, change)
+      wakeOnWithheld(queues, change)
       if (change.type === 'deleted' && change.object.metadata.deletionTimestamp === undefined)
         queues.orphans.add(orphanKey('campaign', change.object.metadata))
     }),
@@ -243,6 +244,14 @@ function dependsOnNode(
 }
 
 /** A model with automatic retraining depends on which campaigns exist and whether they have finished. */
+/** A model warns while a result of one of its campaigns is withheld. */
+function wakeOnWithheld(queues: Queues, change: Change<FederatedRoundResource>): void {
+  const { metadata, spec } = change.object
+  const before = change.type === 'modified' ? findCondition(change.previous, 'Improved') : undefined
+  if (spec.modelRef && before?.message !== findCondition(change.object, 'Improved')?.message)
+    queues.models.add(toKey({ namespace: metadata.namespace, name: spec.modelRef.name }))
+}
+
 function wakeRetraining({ models }: Caches, queues: Queues, change: Change<FederatedRoundResource>): void {
   if (
     change.type === 'modified' &&

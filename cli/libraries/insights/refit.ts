@@ -20,7 +20,7 @@ export function findRefitObstacle(spec: FederatedRoundSpec, isAutoencoder: boole
 }
 
 export function buildRefitSpec(
-  { until, evaluators, ...spec }: FederatedRoundSpec,
+  { until, evaluators, publishAnyway: _once, ...spec }: FederatedRoundSpec,
   { best, publishedRound, round }: FederatedRoundStatus,
 ): FederatedRoundSpec {
   const rounds = best?.round ?? publishedRound ?? round ?? getRounds(spec)

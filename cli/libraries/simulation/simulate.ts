@@ -13,6 +13,7 @@ import { chooseTestDataset } from '#local/folder/dataset.ts'
 import { findCampaignModel } from '#local/folder/campaign-model.ts'
 import { isWithheld } from '#local/withheld.ts'
 import { MergeLog } from '#local/merge-log.ts'
+import { REFIT_ANNOTATION } from '#crds/common/names.ts'
 import { buildRefitSpec, REFIT_SUFFIX } from '#insights/refit.ts'
 import type { ShownVerdict } from '#insights/verdict/verdict.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
@@ -99,7 +100,15 @@ async function simulateRefit(
   const refit = await simulateCampaign({
     ...plan,
     ...(round.spec.publish !== 'Never' && { modelBytes: final.model, isTrained: true }),
-    round: { ...round, metadata: { ...round.metadata, name }, spec: buildRefitSpec(round.spec, status) },
+    round: {
+      ...round,
+      metadata: {
+        ...round.metadata,
+        name,
+        annotations: { ...round.metadata.annotations, [REFIT_ANNOTATION]: round.metadata.name },
+      },
+      spec: buildRefitSpec(round.spec, status),
+    },
     onRound: (finished) => plan.onRound(name, finished),
     // Do not report the refit to the dashboard or the saved run, because it holds out too few samples for scores.
     onObservation: undefined,

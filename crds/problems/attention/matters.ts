@@ -24,8 +24,9 @@ const ORDER = ['Critical', 'Warning of nodes', 'Warning', 'Info', 'Info of nodes
 /**
  * These reasons outrank all others. HubUnreachable means that the rest of the status is stale, and KeysChanged can be
  * the cause of HubUnreachable. EditIgnored outranks a campaign's failure, which the editing user already knows about.
+ * The problems of a campaign's nodes or data only explain why its result was not published.
  */
-const FIRST = ['KeysChanged', 'HubUnreachable', 'EditIgnored']
+const FIRST = ['KeysChanged', 'HubUnreachable', 'EditIgnored', 'PublishAnywayIgnored', 'WorseThanBase']
 
 function rank({ reason, severity, isOfNodes }: Matter): number {
   if (!isOfNodes && FIRST.includes(reason)) return FIRST.indexOf(reason) - FIRST.length

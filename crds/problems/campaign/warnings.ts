@@ -3,6 +3,7 @@ import { formatList } from '#util/text/shorten.ts'
 import { critical, info, warning } from '../advice.ts'
 import { DESCRIBE_CAMPAIGN, EDIT_CAMPAIGN, LIST_PODS, LIST_VERSIONS } from '../commands.ts'
 import type { Rows } from '../row.ts'
+import { WITHHELD } from './withheld.ts'
 
 export const lowerLearningRate = (rate: number): string =>
   `spec.training.optimizer.learningRate is ${rate}: try a tenth of it`
@@ -163,24 +164,7 @@ export const WARNINGS = {
     ),
     note: 'The round still counts, but `evaluators.chooseRound` and `evaluators.mustImprove` cannot use its scores.',
   },
-  NotImproved: {
-    conditions: { Improved: 'Warning' },
-    brief: 'not published: no better than its base',
-    advice: warning(
-      "The trained model was not published. On the evaluators' data, it is no better than the version that the campaign started from.",
-      "Check the participants' newest data and the training settings. To publish such a result, create the campaign without spec.evaluators.mustImprove.",
-      DESCRIBE_CAMPAIGN,
-    ),
-  },
-  NotCompared: {
-    conditions: { Improved: 'Warning' },
-    brief: 'not published: evaluators sent no scores',
-    advice: warning(
-      'The trained model was not published, because it could not be compared with the version that the campaign started from. The evaluators did not score both models.',
-      'Repair the evaluators that the message names, and create the campaign again.',
-      DESCRIBE_CAMPAIGN,
-    ),
-  },
+  ...WITHHELD,
   LocalStateLost: {
     conditions: { LocalStateIntact: 'Warning' },
     advice: warning(

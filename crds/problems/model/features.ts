@@ -1,5 +1,6 @@
 // The reasons of an EdgeModel's optional features, such as exports and retraining, and its warnings.
 import { info, warning } from '../advice.ts'
+import { formatWithheldScores } from '../campaign/withheld.ts'
 import { DESCRIBE_MODEL, EDIT_MODEL, FOLLOW, HUB_LOG, VERSIONS } from '../commands.ts'
 import { HUB_ADVICE } from '../hub.ts'
 import type { Rows } from '../row.ts'
@@ -27,6 +28,16 @@ export const FEATURES = {
     conditions: { HubTrusted: 'Warning' },
     advice: HUB_ADVICE.KeysChanged,
     note: 'The column `UPDATED` is empty meanwhile.',
+  },
+  ResultWithheld: {
+    conditions: { Improved: 'Warning' },
+    message: (campaign: string, cause: string) => `FederatedRound "${campaign}": ${cause}`,
+    brief: (facts) => `result not published: ${formatWithheldScores(facts, 'see its campaign')}`,
+    advice: warning(
+      "A campaign's result was not published, so the nodes keep their version.",
+      'Correct the campaign that the message names, and create it again. To publish its result, set its spec.publishAnyway to true. To dismiss this warning, delete it.',
+      'kubectl get fr -n {namespace}',
+    ),
   },
   AgentMemoryLow: {
     conditions: { FitsMemory: 'Warning' },

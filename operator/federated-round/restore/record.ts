@@ -38,11 +38,13 @@ const CompletionRecord = z.object({ uid: z.string(), result: Result.catch({}).op
 export type CompletionRecord = z.output<typeof CompletionRecord>
 
 /**
- * Excludes `suspend`, which users toggle and which does not affect what is trained. With the old defaults, a manifest
+ * Excludes the fields that users toggle and that do not affect what is trained. With the old defaults, a manifest
  * finds the record that an earlier release has stored for it.
  */
 const digestSpec = memoize((spec: FederatedRoundSpec): string =>
-  computeDigest(Buffer.from(toSortedJson({ ...withOldDefaults(spec), suspend: undefined }))),
+  computeDigest(
+    Buffer.from(toSortedJson({ ...withOldDefaults(spec), suspend: undefined, publishAnyway: undefined })),
+  ),
 )
 
 export function identifyCampaign({

@@ -134,6 +134,7 @@ describe('a running campaign', () => {
       maxOfflineSeconds: 600,
       until: { metric: 'loss', atMost: 1 },
       publish: 'EveryRound',
+      publishAnyway: true,
       template: { priorityClassName: 'high' },
       ...zones(),
     }

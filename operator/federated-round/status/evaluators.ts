@@ -12,7 +12,7 @@ import { getBlockerFinder } from '../participants/availability.ts'
 import { findNode, listVacantProfiles } from '../participants/pool.ts'
 import { findProfileError } from '../participants/profile-errors.ts'
 import { checkConsent } from '../participants/sites.ts'
-import { findCompletion, findLastDoneRound, findResultRound, findWithheld } from '../progress.ts'
+import { findCompletion, findLastDoneRound, findResultRound } from '../progress.ts'
 import { compareWithBase, explainNoScore, getMetric, getScore } from '../scores.ts'
 import type { Observation } from '../types.ts'
 import { toStatusCause } from '#crds/problems/nodes/describe.ts'
@@ -43,14 +43,9 @@ export function buildEvaluatorsStatus(observed: Observation): { evaluators?: Eva
   }
 }
 
-function findShownRound(observed: Observation): EvaluationSummary | undefined {
+export function findShownRound(observed: Observation): EvaluationSummary | undefined {
   const done = findLastDoneRound(observed)
   return done && findCompletion(observed, done) ? (findResultRound(observed, done) ?? done) : done
-}
-
-export function checkImproved(observed: Observation, isComplete: boolean): Problem | undefined {
-  const done = findLastDoneRound(observed)
-  return isComplete && done ? findWithheld(observed, done) : undefined
 }
 
 export function checkScored(observed: Observation): Problem | undefined {

@@ -12,6 +12,7 @@ import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.
 import { buildCommonStatus, isConditionTrue, formatTimestamp } from '#operator/runtime/conditions.ts'
 import { getOperatorType } from '../campaign-types/index.ts'
 import { listParticipantIssues, mergePreviousIssues } from './participant-issues.ts'
+import { buildComparisonStatus } from './comparison.ts'
 import { buildConditions } from './conditions.ts'
 import { buildResults } from './evaluation.ts'
 import { buildWarnings, keepWarnings } from './warnings.ts'
@@ -170,6 +171,7 @@ function buildProgress(observed: Observation): Partial<FederatedRoundStatus> {
     ...buildVersionStatus(observed, observed.hub.state),
     ...buildResults(observed, observed.hub.state),
     ...buildEvaluatorsStatus(observed),
+    ...buildComparisonStatus(observed),
     ...buildPrivacyStatus(observed),
     ...buildSurveyStatus(observed.hub.state.survey, observed.model?.data),
     ...buildDataStatus(observed.hub.state),

@@ -46,7 +46,8 @@ import { listFlaws } from './statistics.ts'
 import { checkTrainer, listUpdateMetrics } from './trainer-results.ts'
 import { checkUncounted } from './uncounted-nodes.ts'
 import { getMetric } from '../scores.ts'
-import { checkImproved, checkScored } from './evaluators.ts'
+import { checkImproved } from './comparison.ts'
+import { checkScored } from './evaluators.ts'
 
 export const listWarnings = (status: FederatedRoundStatus | undefined): Condition[] =>
   (status?.conditions ?? []).filter(({ type }) => isWarningType(type))
@@ -69,7 +70,8 @@ export function buildWarnings(
   { evaluation, data, statistics }: Pick<FederatedRoundStatus, 'evaluation' | 'data' | 'statistics'>,
   isComplete: boolean,
 ): ConditionInput[] {
-  const warnings: Record<WarningType, Warning> = {
+  const warnings: Record<Exclude<WarningType, 'PublishedAnyway'>, Warning> = {
+    Improved: checkImproved(observed, isComplete),
     Evaluated:
       checkFinite(observed) ?? checkGuaranteeMetric(observed) ?? checkEvaluated(observed, evaluation),
     BetterThanBaseline:
@@ -80,7 +82,6 @@ export function buildWarnings(
     SplitRepresentative: checkSplit(observed, data),
     NodesCounted: checkUncounted(observed, isComplete),
     EvaluatorsScored: checkScored(observed),
-    Improved: checkImproved(observed, isComplete),
     RoundsComparable: checkHeldOut(observed),
     LocalStateIntact: checkNote(data, LOCAL_STATE_LOST, 'LocalStateLost'),
     TrainerCompatible: checkTrainer(findLastDoneRound(observed)),

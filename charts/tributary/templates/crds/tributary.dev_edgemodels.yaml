@@ -1844,6 +1844,32 @@ spec:
                         type: string
                         maxLength: 32768
                         description: Human-readable details.
+                      details:
+                        description: The facts of the message, in machine-readable form.
+                        type: object
+                        properties:
+                          scores:
+                            description: The scores for which a result was not published.
+                            type: object
+                            properties:
+                              metric:
+                                type: string
+                                maxLength: 63
+                                description: Name of the metric.
+                              value:
+                                type: number
+                                description: Score of the result.
+                              base:
+                                type: number
+                                description: Score of the version that the campaign started from.
+                              baseVersion:
+                                type: integer
+                                description: That version.
+                            required:
+                              - metric
+                              - value
+                              - base
+                              - baseVersion
                     required:
                       - type
                       - status

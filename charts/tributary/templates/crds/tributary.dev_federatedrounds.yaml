@@ -2383,6 +2383,9 @@ spec:
                     - EveryRound
                     - BestRound
                     - Never
+                publishAnyway:
+                  type: boolean
+                  description: If true, a result is published although it is clearly worse than the version that the campaign started from, or fails evaluators.mustImprove. You can set it after the campaign has ended. It has no effect once the EdgeModel has a newer version, and retrainings do not inherit it.
                 template:
                   description: Settings of the training pods. Changes apply only to new pods.
                   default: {}
@@ -3697,6 +3700,45 @@ spec:
                     - evaluations
                     - metrics
                   description: Evaluation of the model before round 1.
+                comparison:
+                  type: object
+                  properties:
+                    round:
+                      type: integer
+                      minimum: 0
+                      description: The round that was compared.
+                    nodes:
+                      type: integer
+                      minimum: 0
+                      description: Number of nodes that evaluated both models on the same samples. 0 if no comparison exists.
+                    samples:
+                      type: integer
+                      minimum: 0
+                      description: Number of these samples. Omitted under `privacy`.
+                    metrics:
+                      description: Metrics of the round's model.
+                      type: object
+                      additionalProperties:
+                        type: number
+                      maxProperties: 64
+                    base:
+                      description: Metrics of the version that the campaign started from.
+                      type: object
+                      additionalProperties:
+                        type: number
+                      maxProperties: 64
+                    worseMetric:
+                      description: "Set if the round is clearly worse: the metric that shows it."
+                      type: string
+                      maxLength: 63
+                    message:
+                      description: Why no comparison exists, or what it leaves out.
+                      type: string
+                      maxLength: 512
+                  required:
+                    - round
+                    - nodes
+                  description: Compares the campaign's result so far with the version that it started from, on the participants' held-out samples. A clearly worse result is not published.
                 best:
                   type: object
                   properties:
@@ -4572,6 +4614,28 @@ spec:
                         description: The facts of the message, in machine-readable form.
                         type: object
                         properties:
+                          scores:
+                            description: The scores for which a result was not published.
+                            type: object
+                            properties:
+                              metric:
+                                type: string
+                                maxLength: 63
+                                description: Name of the metric.
+                              value:
+                                type: number
+                                description: Score of the result.
+                              base:
+                                type: number
+                                description: Score of the version that the campaign started from.
+                              baseVersion:
+                                type: integer
+                                description: That version.
+                            required:
+                              - metric
+                              - value
+                              - base
+                              - baseVersion
                           cause:
                             description: The EdgeModel's reason, or the reason of the wait that timed out.
                             type: string

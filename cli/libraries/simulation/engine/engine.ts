@@ -292,7 +292,7 @@ async function buildFinalResult(
     test &&
     toEvaluationStatus({ ...test, round, evaluations: 1 }, plan.model && getClassNames(plan.model.spec))
   const products =
-    publishesModel(spec) && !isWithheld({ spec, status })
+    publishesModel(spec) && !isWithheld({ status })
       ? await buildProducts({ ...plan, test: test && plan.test }, hub, round)
       : {}
   return { ...final, test: test?.metrics, testStatus, ...products }
@@ -315,8 +315,5 @@ async function createObjects(store: ObjectStore, { campaign, model, round }: Run
   const client = createLocalKubeClient(store)
   for (const profile of campaign.profiles) await client.create(deviceProfiles, profile)
   if (model) await client.create(edgeModels, model)
-  // A simulation has no agents to publish for. BestRound and mustImprove select the final result.
-  const selects = round.spec.publish === 'BestRound' || round.spec.evaluators?.mustImprove
-  const publish = selects ? round.spec.publish : 'Never'
-  await client.create(federatedRounds, { ...round, spec: { ...round.spec, publish } })
+  await client.create(federatedRounds, round)
 }

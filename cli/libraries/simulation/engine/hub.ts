@@ -13,6 +13,8 @@ import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { Campaigns } from '#hub/campaigns/campaigns.ts'
 import { buildCampaignState, unknownCampaign } from '#hub/campaigns/campaign-state.ts'
 import { buildPlanningState } from '#hub/campaigns/planning/planning-state.ts'
+import { buildPublication } from '#hub/campaigns/results/publication.ts'
+import type { Publication } from '#hub/models/version-publisher.ts'
 import { NodeLedger } from '#hub/fleet/node-ledger.ts'
 import { HubStages, type HubStagesContext } from '#hub/campaigns/hub-stages.ts'
 import type { Stages } from '#federation/coordinator/campaign/stages.ts'
@@ -34,6 +36,8 @@ export interface SimulatedHub {
   readonly ledger: NodeLedger
   /** Returns undefined until the operator has applied the campaign. */
   campaign(): Campaign | undefined
+  /** Describes a finished round. The last published one stays available, however many rounds follow it. */
+  describeRound(round: number): Publication
   /** Lets the hub process all pending campaign changes, and resolves when it is idle. */
   settle(): Promise<void>
   close(): Promise<void>
@@ -74,9 +78,16 @@ export async function openHub(parts: HubParts): Promise<SimulatedHub> {
   const versions = { baseVersion: () => version, published: () => undefined }
   const tools = { blobs, compiler, kernels, createNoiseKey, cryptography: parts.cryptography }
   const root = new HubStages({ ...shared, ...tools, onMerge, ...versions })
+  let published: Publication | undefined
+  const describeRound = (round: number): Publication => {
+    const campaign = campaigns.get(uid)
+    if (!campaign) throw new Error('unreachable: a finished round without a campaign')
+    return published?.round === round ? published : buildPublication(campaign, round, undefined)
+  }
   const sweep = (): void => {
     const all = [
       ...(version ? [version.digest] : []),
+      ...(published ? [published.parametersDigest] : []),
       ...campaigns.all().flatMap((campaign) => campaign.referencedBlobs()),
     ]
     blobs.sweep(() => new Set(all))
@@ -88,7 +99,8 @@ export async function openHub(parts: HubParts): Promise<SimulatedHub> {
   return {
     blobs,
     ledger,
-    client: createHubClient(campaigns, ledger, clock),
+    client: createHubClient(campaigns, ledger, clock, (round) => (published = describeRound(round))),
+    describeRound,
     campaign: () => campaigns.get(uid),
     settle: async () => {
       gate.open()
@@ -116,7 +128,12 @@ function gateStages(stages: HubStages, gate: Latch): Stages {
   }
 }
 
-function createHubClient(campaigns: Campaigns, ledger: NodeLedger, clock: Clock): HubClient {
+function createHubClient(
+  campaigns: Campaigns,
+  ledger: NodeLedger,
+  clock: Clock,
+  onPublish: (round: number) => void,
+): HubClient {
   const noModels = (): Promise<never> => Promise.reject(new Error('simulations have no model registry'))
   let published: { readonly round: number; readonly version: number } | undefined
   // Cache the validation, because the operator sends the same plan again in every reconcile of a round.
@@ -127,6 +144,7 @@ function createHubClient(campaigns: Campaigns, ledger: NodeLedger, clock: Clock)
     orphanModel: noModels,
     // Only records the round. The engine builds the model on demand.
     publishVersion: ({ round }) => {
+      onPublish(round)
       published = { round, version: 2 }
       return Promise.resolve(ModelVersion.fromPartial(published))
     },

@@ -7,7 +7,6 @@ import { summarizeEvaluations } from '#federation/metrics/summarize.ts'
 import type { EvaluationSummary } from '#federation/wire/generated/tributary.ts'
 import { toCompiledGraphs } from '#federation/wire/graphs.ts'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
-import { buildPublication } from '#hub/campaigns/results/publication.ts'
 import { toPublishParts } from '#hub/models/version-publisher.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
@@ -93,9 +92,7 @@ export async function buildModel(
   compiler: ModelCompiler,
   signal: AbortSignal,
 ): Promise<Uint8Array> {
-  const campaign = hub.campaign()
-  if (!campaign) throw new Error('unreachable: a finished round without a campaign')
-  const parts = toPublishParts(hub.blobs, buildPublication(campaign, round, undefined))
+  const parts = toPublishParts(hub.blobs, hub.describeRound(round))
   const built = await compiler.publish({ ...parts, form: { plan } }, signal)
   return 'path' in built ? await readFile(built.path) : built
 }
