@@ -92,7 +92,9 @@ function describeReachedTarget(observed: Observation, round: RoundState): Proble
 export function findRoundToPublish(observed: Observation, done: RoundState): number | undefined {
   const { spec } = observed.campaign
   if (!publishesModel(spec) || spec.publish === 'Never') return undefined
-  if (spec.publish !== 'EveryRound' && !findCompletion(observed, done)) return undefined
+  // A round that merged other columns is skipped. As the last one, the hub rejects it and fails the campaign.
+  const isMixed = observed.hub.kind === 'known' && observed.hub.state.mixedRound === done.round
+  if ((spec.publish !== 'EveryRound' || isMixed) && !findCompletion(observed, done)) return undefined
   // The result is not known until the hub has ranked the rounds again, which the caller asks it to do.
   if (needsNewRanking(observed)) return done.round
   return findWithheld(observed, done) ? undefined : findResultRound(observed, done)?.round

@@ -85,6 +85,12 @@ describe('a result', () => {
     ])
   })
 
+  it('is skipped by EveryRound if its round merged other columns', () => {
+    const sound = { spec: { publish: 'EveryRound' }, round: { round: 1, comparison: compare(0.95) } }
+    expect(findPublished(decide(observe(sound)))).toBe(1)
+    expect(findPublished(decide(observe({ ...sound, hub: { mixedRound: 1 } })))).toBeUndefined()
+  })
+
   it('is judged by its own round with BestRound', () => {
     const best = { round: 2, evaluations: 3, metrics: { loss: 0.1 }, comparison: compare(0.93) }
     expect(
