@@ -130,15 +130,15 @@ export async function simulateCampaign(plan: RunPlan): Promise<RunResult> {
   const store = new ObjectStore({ clock: eventQueue, newUid: (type, ref) => deriveUid(seed, type, ref) })
   await createObjects(store, plan)
   const uid = deriveUid(seed, federatedRounds, round.metadata)
-  const unlearnt = plan.isTrained
-    ? undefined
-    : plan.model && getDataNeedingSurvey(serializeDataSpec(plan.model.spec))
+  const data = plan.model ? serializeDataSpec(plan.model.spec) : ''
+  const unlearnt = plan.isTrained ? undefined : getDataNeedingSurvey(data)
   const quantization = plan.buildsModel && model ? getQuantization(model, plan.model) : undefined
   const secrets = new SimulatedSecrets(uid)
   const tools = { compiler, kernels, clock: eventQueue, logger, createNoiseKey: secrets.createNoiseKey }
   const hub = await openHub({
     directory,
     model,
+    data,
     unlearnt,
     quantization,
     uid,

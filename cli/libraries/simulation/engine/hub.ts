@@ -48,6 +48,7 @@ export interface HubParts extends Pick<HubStagesContext, 'onMerge' | 'cryptograp
   readonly directory: string
   /** Undefined for a Statistics task. */
   readonly model: Uint8Array | undefined
+  readonly data?: BaseVersion['data']
   /** The model's scales that the survey must compute, or undefined if there are none. */
   readonly unlearnt: string | undefined
   /** Set if the devices are to evaluate a quantized form. */
@@ -70,6 +71,7 @@ export async function openHub(parts: HubParts): Promise<SimulatedHub> {
   const version = model && {
     version: 1,
     ...(await blobs.put(model)),
+    data: parts.data,
     unlearnt: parts.unlearnt,
     quantization: parts.quantization,
   }
