@@ -42,7 +42,8 @@ export function describeLabel(loss: Loss, output: Shape, classAxis: number): Omi
   if (output.length < 2 || classes < 2) {
     throw new ModelError(
       `loss SoftmaxCrossEntropy needs an output of shape [batch, classes] or [batch, classes, positions…] with 2 ` +
-        `or more classes; the model's is [${['batch', ...output.slice(1)].join(', ')}]`,
+        `or more classes; the model's is [${['batch', ...output.slice(1)].join(', ')}]. For one score per sample, ` +
+        'set training.loss.type to BinaryCrossEntropy',
     )
   }
   return { shape: output.toSpliced(classAxis, 1), type: 'int32', classes }
