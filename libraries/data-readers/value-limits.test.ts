@@ -41,6 +41,25 @@ it.each([
   expect(report?.skipped).toEqual({ absurdValue: { ...ROWS, ...changes }.rows - kept.length })
 })
 
+it.each([
+  { labels: [0, 0, 0, 0, 999], kept: 4 },
+  { labels: [...new Array<number>(99).fill(0), 999], kept: 100 },
+])(
+  'narrows the limit only on a node whose labels deviate as a whole, and keeps $kept',
+  ({ labels, kept }) => {
+    const wide = { minimum: -5000, maximum: 5000, absurdDeviation: 500 }
+    const { training, heldOut } = apply(
+      {
+        rows: labels.length,
+        labels: Float32Array.from(labels),
+        features: new Float32Array(2 * labels.length),
+      },
+      [wide],
+    )
+    expect(training.length + heldOut.length).toBe(kept)
+  },
+)
+
 it('rejects a table in which most samples exceed a limit', () => {
   expect(() => apply({}, [{ place: 0, minimum: 2, maximum: 600 }])).toThrow(
     'most of its samples have a value',

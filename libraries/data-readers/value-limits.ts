@@ -8,15 +8,18 @@ import { mismatchError } from './dataset-failure.ts'
 import type { SplitIndices } from './sample-set.ts'
 import { createColumnFinder } from './survey.ts'
 import { createInputReader } from './windows/inputs.ts'
+import { sumBy } from '#util/sum.ts'
+
+type Limit = ValueLimit & { readonly absurdDeviation?: number }
 
 /** A missing value is within every limit. Throws if most samples exceed a limit, as the others then share their fault. */
 export function applyLimits<Split extends SplitIndices>(
   table: Dataset,
   split: Split,
-  limits: readonly ValueLimit[] = [],
+  limits: readonly Limit[] = [],
 ): Split {
   if (limits.length === 0) return split
-  const byPlace = new Map(limits.map((limit) => [limit.place, limit]))
+  const byPlace = new Map(limits.map((limit) => [limit.place, narrowLimit(limit, table.labels)]))
   const width = table.featureColumns.length
   const columnOf = createColumnFinder(table, width / (table.window?.rows ?? 1))
   const ofInputs = Array.from({ length: width }, (_, value) => byPlace.get(columnOf(value)))
@@ -38,6 +41,18 @@ export function applyLimits<Split extends SplitIndices>(
     )
   const { skipped = {}, notes = [] } = split.report ?? {}
   return { ...split, training, heldOut, report: { skipped: sumSkipped([skipped, { absurdValue }]), notes } }
+}
+
+/**
+ * The forest does not say whose labels the survey found absurd, and a sound node may have a long tail. So a node skips
+ * the labels beyond `absurdDeviation` only if its labels as a whole deviate by a third of that, which is ten deviations.
+ * A node that has set the scale can do so only with less than 1 % of all rows.
+ */
+function narrowLimit({ absurdDeviation: reach, ...limit }: Limit, labels: Dataset['labels']): ValueLimit {
+  if (reach === undefined) return limit
+  const mean = (limit.minimum + limit.maximum) / 2
+  const squares = sumBy(labels, (label) => (isWithin(label, limit) ? (label - mean) ** 2 || 0 : 0))
+  return squares > (reach / 3) ** 2 * labels.length ? { minimum: mean - reach, maximum: mean + reach } : limit
 }
 
 const isWithin = (value: number, limit: ValueLimit | undefined): boolean =>
