@@ -49,6 +49,8 @@ async function predict(model: Uint8Array | undefined, row: number[]): Promise<nu
   return [...(outputs['y']!.data as Float32Array)]
 }
 
+const TAIL = { evaluation: { split: 'Tail' } }
+
 describe('simulated jobs', () => {
   it('keeps the results of the other campaigns when one diverges, and names it', async () => {
     const rounds = {
@@ -158,7 +160,7 @@ describe('simulated jobs', () => {
     // The held-out rows contradict the training rows, so the first round is the best.
     const row = (index: number) => ({ p: 0, q: 0, label: index % 1000 < 96 ? 5 : -5 })
     const stopping = { rounds: 20, until: { metric: 'loss', patience: 2 }, publish: 'BestRound' }
-    const rounds = { best: { ...train('MeanSquaredError', 0.01), ...stopping } }
+    const rounds = { best: { ...train('MeanSquaredError', 0.01), ...stopping, ...TAIL } }
     const { runs, output } = await simulateJob({ ...REGRESSION, row, rounds })
     const all = runs[0]?.rounds ?? []
     const final = runs[0]?.final
@@ -172,7 +174,7 @@ describe('simulated jobs', () => {
     // As the weight grows, the squared errors of the huge held-out rows exceed float32.
     const row = (index: number) =>
       index % 1000 < 96 ? { p: 1, q: 0, label: 5 } : { p: 4e18, q: 0, label: 0 }
-    const rounds = { grow: { ...train('MeanSquaredError', 0.01), rounds: 5, publishAnyway: true } }
+    const rounds = { grow: { ...train('MeanSquaredError', 0.01), rounds: 5, publishAnyway: true, ...TAIL } }
     const { runs, output } = await simulateJob({ ...REGRESSION, row, rounds })
     const all = runs[0]?.rounds ?? []
     const final = runs[0]?.final
@@ -241,7 +243,7 @@ describe('simulated jobs', () => {
       q: index % 1000 < 96 ? -1 : 1,
       label: Number(index % 1000 >= 96),
     })
-    const tail = train('SoftmaxCrossEntropy', 0.3)
+    const tail = { ...train('SoftmaxCrossEntropy', 0.3), ...TAIL }
     const rounds = { tail, stratified: { ...tail, evaluation: { split: 'Stratified' } } }
     const { runs, output } = await simulateJob({ model: linearModel(2, 2), row, rounds })
     expect(output.split('\nResults of ').map((part) => part.includes('sorted by label'))).toEqual([
