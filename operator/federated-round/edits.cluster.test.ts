@@ -107,7 +107,7 @@ async function editAndRevert(from: Fields, to: Fields, isClientSide: boolean): P
   // A running campaign goes on, because the hub accepts the new plan.
   assertSameCampaign(toPlan(before), toPlan(edited))
   const statuses = reconcileEnded(before, edited, before)
-  const isReported = before['suspend'] === edited['suspend']
+  const isReported = ['suspend', 'publishAnyway'].every((field) => before[field] === edited[field])
   expect(statuses.map((status) => findCondition({ status }, 'SpecApplied')?.reason)).toEqual([
     undefined,
     isReported ? 'EditIgnored' : undefined,
