@@ -57,17 +57,17 @@ describe('a Groups split', () => {
     expect(JSON.stringify(summary)).toContain(`"mean":${mean}`)
   })
 
+  it('divides the only group of a node, and says so', async () => {
+    const { trained, held, notes } = await divide(toVisits(1), { splitsGroups: true })
+    expect([trained.size, held.size]).toEqual([1, 1])
+    expect(notes).toEqual([expect.stringMatching(/both trained on and held out.*no other group/)])
+  })
+
   it.each([
     { patients: 9, settings: { groupBy: undefined }, want: "check the data set's groupBy" },
     { patients: 9, settings: { reread: 'EachRound' }, want: 'already trained on' },
   ])('is rejected: $want', async ({ patients, settings, want }) => {
     await expect(divide(toVisits(patients), { ...settings, splitsGroups: true })).rejects.toThrow(want)
-  })
-
-  it('trains on the only group, holds out nothing, and says so', () => {
-    const { training, heldOut, report } = splitByGroup(Float64Array.of(7, 7, 7), 1, 0, 'visits.csv')
-    expect([[...training], [...heldOut]]).toEqual([[0, 1, 2], []])
-    expect(report?.notes).toEqual([expect.stringContaining('one group')])
   })
 
   it.each([

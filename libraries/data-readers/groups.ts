@@ -8,14 +8,9 @@ import type { SplitIndices } from './sample-set.ts'
 import { countByClass } from './stratified.ts'
 import { listIndices } from './windows/select.ts'
 
-/** Scoring a part of the only group would say nothing about new groups. */
-const ONE_GROUP =
-  'all samples are of one group, so the node trains on all of them and evaluates none; to score parts of a group, set evaluation.split of the FederatedRound to Random'
-
 /**
  * Draws the groups in an order that depends only on their ids and the seed, and holds out each one that does not take
- * the count further from `heldOut`. Of several groups, each side gets at least one: if all are too large, the smallest is
- * held out.
+ * the count further from `heldOut`. Each side gets at least one group: if all are too large, the smallest is held out.
  */
 export function splitByGroup(
   groups: Float64Array,
@@ -24,11 +19,7 @@ export function splitByGroup(
   path: string,
 ): SplitIndices {
   const sizes = countByClass(groups)
-  if (sizes.size === 0) throw noGroupsError(path)
-  if (sizes.size === 1) {
-    const report = { skipped: {}, notes: [ONE_GROUP] }
-    return { training: listIndices(groups.length, () => true), heldOut: new Uint32Array(), report }
-  }
+  if (sizes.size < 2) throw noGroupsError(path)
   const drawn = [...sizes].map(([id, size]) => ({ id, size, rank: hashNumbers(Float64Array.of(seed, id)) }))
   drawn.sort((one, other) => one.rank - other.rank)
   const chosen = new Set<number>()
@@ -46,14 +37,23 @@ export function splitByGroup(
 
 function noGroupsError(path: string): TrainingFailure {
   const remedy = "check the data set's groupBy, or choose another evaluation.split"
-  return new DatasetFailure('DatasetMismatch', path, `a Groups split needs groups; ${remedy}`)
+  return new DatasetFailure('DatasetMismatch', path, `a Groups split needs at least two groups; ${remedy}`)
 }
 
+/** A node with one group, such as one person's device, divides that group. Otherwise it could evaluate nothing. */
+export const isOneGroup = (groups: Float64Array | undefined): boolean =>
+  groups !== undefined && groups.length > 0 && groups.every((id) => id === groups[0])
+
 /** The note leaves the node, so it names no group and no count. */
-export function noteDividedGroups(groups: Float64Array, { training, heldOut }: SplitIndices): string[] {
+export function noteDividedGroups(
+  groups: Float64Array,
+  { training, heldOut }: SplitIndices,
+  splitsGroups = false,
+): string[] {
   const held = new Set(Array.from(heldOut, (sample) => groups[sample]))
   if (!training.some((sample) => held.has(groups[sample]))) return []
-  return [
-    `${GROUPS_DIVIDED}, so the metrics may be too good for new groups; set evaluation.split of the FederatedRound to Groups`,
-  ]
+  const remedy = splitsGroups
+    ? 'the node has no other group to hold out'
+    : 'set evaluation.split of the FederatedRound to Groups'
+  return [`${GROUPS_DIVIDED}, so the metrics may be too good for new groups; ${remedy}`]
 }

@@ -8,7 +8,7 @@ import { sequentialIndices } from '#training/runtime/samples.ts'
 
 import { DatasetFailure } from './dataset-failure.ts'
 import { type Dataset, fitToModel, toDataReport, toTableSource } from './dataset.ts'
-import { noteDividedGroups } from './groups.ts'
+import { isOneGroup, noteDividedGroups } from './groups.ts'
 import { splitGroupsIndependently, splitTableIndependently } from './independent-split.ts'
 import { hasClassLabels, noteUnevenSplit } from './label-notes.ts'
 import type { SampleTable } from './read.ts'
@@ -35,7 +35,11 @@ export function toSampleSet(read: Dataset | SampleSet): SampleSet {
     divide(manifest, split) {
       data = fitToModel(data, manifest)
       const { notes, ...whole } = divideTable(data, manifest, split)
-      const division = applyLimits(data, whole, split.limits)
+      const division = applyLimits(data, whole, {
+        limits: split.limits,
+        hasClasses: hasClassLabels(manifest),
+        isIndependent: split.protectedUnit !== undefined,
+      })
       data = withReport(withReport(data, { notes }), division.report ?? {})
       const { betweenBlocks = 0, absurdValue = 0 } = division.report?.skipped ?? {}
       unused = betweenBlocks + absurdValue
@@ -110,9 +114,13 @@ function noteHeldLabels(
 }
 
 /** A split by time measures the groups' future, so it is meant to divide them. */
-function noteGroups({ groups, timeFormat }: Dataset, { kind }: Split, indices: SplitIndices): string[] {
+function noteGroups(
+  { groups, timeFormat, splitsGroups }: Dataset,
+  { kind }: Split,
+  indices: SplitIndices,
+): string[] {
   const isByTime = timeFormat !== undefined && !isShuffled(kind)
-  return groups && !isByTime ? noteDividedGroups(groups, indices) : []
+  return groups && !isByTime ? noteDividedGroups(groups, indices, splitsGroups) : []
 }
 
 function splitTable(
@@ -126,6 +134,8 @@ function splitTable(
 
 function toSplit(data: Dataset, options: SplitOptions): Split {
   const { stratified, spans, labelRows, splitsGroups, groups } = data
+  if (splitsGroups && !options.protectedUnit && isOneGroup(groups))
+    return { ...options, spans, labelRows, kind: spans ? HoldoutSplit.TAIL : HoldoutSplit.RANDOM }
   // Without groupBy there are no groups, which the split reports.
   if (splitsGroups ?? options.protectedUnit?.groupBy)
     return { ...options, groups: groups ?? new Float64Array() }

@@ -115,7 +115,7 @@ export const WARNINGS = {
     brief: 'groups are both trained on and held out',
     advice: warning(
       'Some rows of a group, such as one patient, are trained on while others are held out. The model may therefore do worse on new groups than the metrics suggest.',
-      'Create another FederatedRound with spec.evaluation.split set to Groups.',
+      'Create another FederatedRound with spec.evaluation.split set to Groups. If a node has only one group, score the model on evaluators with other groups.',
     ),
   },
   OriginalSplitKept: {

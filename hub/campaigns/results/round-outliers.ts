@@ -107,7 +107,7 @@ function describeColumns(
 
 /** The text quotes no figure, because the status must not show a node's statistics. */
 function describeAbsurd(titles: readonly string[]): string {
-  return `its values of ${formatList(titles, 5)} are far larger than those of the other nodes, so they do not set the scale; status.data counts the samples that are skipped for it. Look for an error code such as -9999, and add it to the data set's list missing, or convert another unit with scale and offset in its columns`
+  return `its values of ${formatList(titles, 5)} are far larger than those of the other nodes, so they do not set the scale; status.data counts any skipped samples. Add an error code such as -9999 to the data set's list missing, or convert another unit with scale and offset in its columns. If the values are real, use a Fixed scale that covers them`
 }
 
 /** Names the columns by their place. The label has none. */

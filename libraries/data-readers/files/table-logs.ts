@@ -15,7 +15,7 @@ const MARKERS = Object.entries({
   metadata: 'an Iceberg',
 })
 /** A table in a file system has v1.metadata.json, and one in a catalog 00001-UUID.metadata.json. Both may be gzipped. */
-const ICEBERG_METADATA = /^(v\d+|\d+-[\w-]+)(\.gz)?\.metadata\.json(\.gz)?$/
+const ICEBERG_METADATA = /^(v\d+|[\da-f]+-[\w-]+)(\.gz)?\.metadata\.json(\.gz)?$/
 
 /** @param has whether `dir` has an entry of that name */
 export async function rejectTable(dir: string, has: (name: string) => boolean): Promise<void> {

@@ -12,7 +12,7 @@ import type { SampleSource } from '#training/runtime/sample-source.ts'
 
 import { DEFAULT_CACHE_BYTES, type DatasetConfiguration } from '../configuration.ts'
 import { DatasetFailure } from '../dataset-failure.ts'
-import { noteDividedGroups } from '../groups.ts'
+import { isOneGroup, noteDividedGroups } from '../groups.ts'
 import { hasClassLabels, noteLabelScale, noteUnusedWeights } from '../label-notes.ts'
 import type {
   Division,
@@ -282,12 +282,18 @@ export class FileSet implements SampleSet {
   }
 
   #noteGroups({ groups }: SplitFiles, indices: FileSplit): string[] {
-    return groups && !this.#configuration.splitsGroups ? noteDividedGroups(groups, indices) : []
+    const { splitsGroups } = this.#configuration
+    return groups && (!splitsGroups || isOneGroup(groups))
+      ? noteDividedGroups(groups, indices, splitsGroups)
+      : []
   }
 
   #withSplitGroups(files: SplitFiles): SplitFiles {
     const { splitsGroups, protectedUnit } = this.#configuration
-    return (splitsGroups ?? protectedUnit?.groupBy) ? files : { ...files, groups: undefined }
+    const keepsWhole = protectedUnit
+      ? (splitsGroups ?? protectedUnit.groupBy)
+      : splitsGroups && !isOneGroup(files.groups)
+    return keepsWhole ? files : { ...files, groups: undefined }
   }
 
   #isStratified({ kind }: SplitOptions): boolean {

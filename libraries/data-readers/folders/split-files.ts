@@ -67,7 +67,7 @@ function splitGroups(
   const count = names.length
   const originals = findOriginals(contents)
   const ids = groups.map((_, file) => groups[originals[file] as number] as number)
-  const { heldOut, report } = splitIndices(
+  const { heldOut } = splitIndices(
     { count, labels: undefined },
     { kind: HoldoutSplit.RANDOM, fraction, seed, groups: ids },
     path,
@@ -76,7 +76,7 @@ function splitGroups(
   for (const [file, name] of names.entries()) if (includesSorted(trained, name)) held.delete(ids[file])
   const select = (isHeld: boolean): Uint32Array =>
     listIndices(count, (file) => held.has(ids[file]) === isHeld)
-  return { training: select(false), heldOut: select(true), ...(report && { report }) }
+  return { training: select(false), heldOut: select(true) }
 }
 
 function splitByTime(path: string, spans: Float64Array, split: Split): SplitIndices {

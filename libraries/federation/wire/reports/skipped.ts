@@ -30,7 +30,10 @@ export const SKIP_REASONS = {
   filtered: { unit: 'row', meaning: 'has a value that `where` does not list' },
   gap: { unit: 'sample', meaning: 'the window would span a gap' },
   missingValue: { unit: 'sample', meaning: 'an input is missing' },
-  absurdValue: { unit: 'sample', meaning: 'an input or label is far outside the range of the other nodes' },
+  absurdValue: {
+    unit: 'sample',
+    meaning: 'an input or label is far outside its usual range, like an error code',
+  },
   noLabel: { unit: 'sample', meaning: 'has no label, or none yet' },
   ignoredLabel: { unit: 'sample', meaning: 'all its labels are listed in `ignore`' },
   zeroWeight: { unit: 'sample', meaning: 'its `weightColumn` is 0' },
