@@ -9,10 +9,11 @@ import type { EvaluationRecord } from '#federation/coordinator/store/results.ts'
 import type { NodeStatistics } from '#federation/coordinator/store/statistics-files.ts'
 import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import { EvaluationAggregator } from '#federation/metrics/summarize.ts'
-import { COMPARED_METRICS, type LeftOutReason } from '#federation/metrics/worsening.ts'
+import { beatsBaseline, COMPARED_METRICS, type LeftOutReason } from '#federation/metrics/worsening.ts'
 import type { ClassMetrics, Comparison, InitialEvaluation } from '#federation/wire/generated/tributary.ts'
 import { sumBy } from '#util/sum.ts'
 import { forEachStored, listEvaluations } from './summarize-round.ts'
+import { listExtremeNodes, type NodeLosses } from './extreme-losses.ts'
 
 interface Pair {
   readonly result: InitialEvaluation
@@ -23,19 +24,44 @@ interface Pair {
 export async function compareWithBase(campaign: Campaign, round: Round): Promise<Comparison | undefined> {
   const { plan } = campaign
   if (!getPlanType(plan).publishes || getGuarantee(plan)) return undefined
+  const { comparison: whole, losses } = await poolPairs(campaign, round, [])
+  const ofBase = listExtremeNodes(losses, 'base')
+  const ofResult = listExtremeNodes(losses, 'result').filter((node) => !ofBase.includes(node))
+  const without = async (nodes: string[]): Promise<Comparison> =>
+    nodes.length === 0 ? whole : (await poolPairs(campaign, round, nodes)).comparison
+  const trimmed = await without([...ofBase, ...ofResult])
+  // An untrained base version hardly reacts to an error code. If a trained one copes with a node, so must the result.
+  return ofResult.length > 0 && beatsBaseline(trimmed.base, trimmed.baseline)
+    ? await without(ofBase)
+    : trimmed
+}
+
+async function poolPairs(campaign: Campaign, round: Round, extreme: readonly string[]) {
+  const { plan } = campaign
+  const isExtreme = new Set(extreme)
+  const losses: NodeLosses[] = []
   const fair = new PairPool(plan, false)
   const flattering = new PairPool(plan, true)
   const leftOut: Partial<Record<LeftOutReason, number>> = {}
   await forEachStored(listEvaluations(round), async (record, stored) => {
-    const pair = await findPair(campaign, record, stored)
+    const pair = isExtreme.has(record.participant) ? 'ExtremeLoss' : await findPair(campaign, record, stored)
     if (typeof pair === 'string') leftOut[pair] = (leftOut[pair] ?? 0) + 1
-    else (pair.base.wasTrainedOn ? flattering : fair).add(record.participant, pair)
+    else {
+      losses.push({
+        node: record.participant,
+        base: pair.base.metrics['loss'],
+        result: pair.result.metrics['loss'],
+      })
+      const pool = pair.base.wasTrainedOn ? flattering : fair
+      pool.add(record.participant, pair)
+    }
   })
   // A few fair samples show less than many that the base version knows.
   const isFairEnough = fair.samples >= Math.min(flattering.samples, fair.minimumSamples)
   const [used, other] = isFairEnough ? [fair, flattering] : [flattering, fair]
   if (other.nodes > 0) leftOut[isFairEnough ? 'TrainedOn' : 'TooFewSamples'] = other.nodes
-  return { ...used.summarize(), samples: isPrivate(plan) ? 0 : used.samples, leftOut }
+  const comparison: Comparison = { ...used.summarize(), samples: isPrivate(plan) ? 0 : used.samples, leftOut }
+  return { comparison, losses }
 }
 
 async function findPair(

@@ -42,6 +42,12 @@ it.each<[string, ComparedScores, string | undefined]>([
     compare(999, { accuracy: [0.95, 0.8], loss: [0.69, 0.5] }),
     undefined,
   ],
+  [
+    'a guess after an overconfident model',
+    compare(400, { accuracy: [0.83, 0.43], loss: [3.3, 0.9] }, { baseline: SEEN.baseline }),
+    'accuracy',
+  ],
+  ['the same without a baseline', compare(400, { accuracy: [0.83, 0.43], loss: [3.3, 0.9] }), 'accuracy'],
   ['an overconfident but better model', compare(300, { accuracy: [0.5, 0.9], loss: [0.69, 2] }), undefined],
   ["a trainer's negative loss", compare(300, { loss: [-10, -9] }), undefined],
   [

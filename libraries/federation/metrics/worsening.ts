@@ -7,7 +7,13 @@ export const COMPARED_METRICS = ['accuracy', 'loss', 'balancedAccuracy', 'meanSq
 type ComparedMetric = (typeof COMPARED_METRICS)[number]
 
 /** Why a node that evaluated a round is not in its comparison. */
-export type LeftOutReason = 'NoSamples' | 'NoBaseScore' | 'DataChanged' | 'TrainedOn' | 'TooFewSamples'
+export type LeftOutReason =
+  | 'NoSamples'
+  | 'NoBaseScore'
+  | 'DataChanged'
+  | 'TrainedOn'
+  | 'TooFewSamples'
+  | 'ExtremeLoss'
 
 export type ComparedScores = Pick<Comparison, 'samples' | 'metrics' | 'base'> &
   Partial<Pick<Comparison, 'baseline' | 'wasTrainedOn' | 'balancedSamples'>>
@@ -18,6 +24,9 @@ export interface Worsening {
   readonly base: number
 }
 
+const SHARES = ['accuracy', 'balancedAccuracy'] as const
+/** An untrained model that guesses the majority has a cross-entropy below this. */
+const UNTRAINED_LOSS = 1
 /** The smallest loss of accuracy that matters. */
 const MIN_SHARE = 0.02
 /** Two unrelated models, such as an untrained and a trained one, differ by this many standard errors once in 700. */
@@ -41,13 +50,21 @@ export function findWorsening(scores: ComparedScores, hasClassWeights: boolean):
   const metric = COMPARED_METRICS.find((name) => isClearlyWorse(name, metrics, bar, scores))
   const getChange = (name: ComparedMetric): number => (metrics[name] ?? NaN) - (base[name] ?? NaN)
   const hasGained =
-    getChange('loss') < 0 ||
+    (getChange('loss') < 0 && !hasLostClasses(scores)) ||
     // Class weights give up loss and accuracy for this metric.
     (hasClassWeights && getChange('balancedAccuracy') > MIN_SHARE) ||
-    COMPARED_METRICS.some((name) => isClearlyWorse(name, base, metrics, scores))
+    COMPARED_METRICS.some((name) => name !== 'loss' && isClearlyWorse(name, base, metrics, scores))
   return metric && !hasGained
     ? { metric, value: metrics[metric] ?? NaN, base: base[metric] ?? NaN }
     : undefined
+}
+
+/** A guess has a lower loss than a model that is mostly right but overconfident. Then the loss shows no gain. */
+function hasLostClasses(scores: ComparedScores): boolean {
+  const { metrics, base, baseline = {} } = scores
+  const isTrained =
+    'accuracy' in baseline ? beatsBaseline(base, baseline) : (base['loss'] ?? 0) > UNTRAINED_LOSS
+  return isTrained && SHARES.some((name) => isClearlyWorse(name, metrics, base, scores))
 }
 
 /**
@@ -58,8 +75,7 @@ function getWeightedBar({ base, baseline = {} }: ComparedScores): Comparison['ba
   const { accuracy: _accuracy, ...others } = base
   const { loss = NaN } = base
   const uniformLoss = getUniformLoss(baseline) || Math.LN2
-  const isUseful =
-    'balancedAccuracy' in baseline ? !isUseless({ metrics: base, baseline }) : loss < uniformLoss / 2
+  const isUseful = 'balancedAccuracy' in baseline ? beatsBaseline(base, baseline) : loss < uniformLoss / 2
   return isUseful ? base : { ...others, loss: Math.max(loss, uniformLoss) }
 }
 
@@ -67,16 +83,19 @@ function getWeightedBar({ base, baseline = {} }: ComparedScores): Comparison['ba
 const getUniformLoss = (baseline: Comparison['baseline']): number =>
   -Math.log(baseline['balancedAccuracy'] ?? NaN)
 
-/** Whether the model is no better than the baseline, or has twice the loss of giving all classes the same chance. */
-function isUseless({ metrics, baseline = {} }: Pick<ComparedScores, 'metrics' | 'baseline'>): boolean {
-  const isBeaten = ([name, trivial]: [string, number]): boolean =>
+export function beatsBaseline(metrics: Comparison['metrics'], baseline: Comparison['baseline']): boolean {
+  return Object.entries(baseline).some(([name, trivial]) =>
     name === 'meanSquaredError'
       ? (metrics[name] ?? NaN) < (1 - MIN_SHARE) * trivial
-      : (metrics[name] ?? NaN) > trivial + MIN_SHARE
+      : (metrics[name] ?? NaN) > trivial + MIN_SHARE,
+  )
+}
+
+/** Whether the model is no better than the baseline, or has twice the loss of giving all classes the same chance. */
+function isUseless({ metrics, baseline = {} }: Pick<ComparedScores, 'metrics' | 'baseline'>): boolean {
   const uniformLoss = getUniformLoss(baseline)
-  const known = Object.entries(baseline)
   return (
-    (known.length > 0 && !known.some(isBeaten)) ||
+    (Object.keys(baseline).length > 0 && !beatsBaseline(metrics, baseline)) ||
     (uniformLoss > 0 && (metrics['loss'] ?? NaN) > 2 * uniformLoss)
   )
 }

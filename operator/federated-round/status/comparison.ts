@@ -19,6 +19,7 @@ const LEFT_OUT: Readonly<Record<string, string>> = {
   DataChanged: 'held-out samples that have changed since the base version was scored',
   TrainedOn: 'held-out samples that earlier campaigns trained on',
   TooFewSamples: 'fewer samples than survey.minSamples in all',
+  ExtremeLoss: 'over 100 times the usual loss, as from an error code in a held-out row',
 } satisfies Record<LeftOutReason, string>
 
 const ONLY_BASELINE =
