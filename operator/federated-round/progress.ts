@@ -13,7 +13,7 @@ import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.
 import { getOperatorType } from './campaign-types/index.ts'
 import { findNewerVersion } from '../runtime/newer-version.ts'
 import type { Observation } from './types.ts'
-import { findObjection, formatDecidingMetric, getDecidingValue } from './scores.ts'
+import { findObjection, findRelapse, formatDecidingMetric, getDecidingValue } from './scores.ts'
 
 /** Returns the last round that was merged and evaluated. */
 export function findLastDoneRound(observed: Observation): RoundState | undefined {
@@ -109,7 +109,8 @@ export function findWithheld(observed: Observation, done: RoundState): Problem |
   const { baseVersion } = hub.state
   const isForced = campaign.spec.publishAnyway && !findNewerVersion(model?.lineage, campaign.uid, baseVersion)
   const publishes = publishesModel(campaign.spec) && campaign.spec.publish !== 'Never'
-  return publishes && !isForced ? findObjection(observed, result, baseVersion) : undefined
+  if (!publishes || isForced) return undefined
+  return findObjection(observed, result, baseVersion) ?? findRelapse(campaign.spec, result, hub.state)
 }
 
 /** Returns the round whose model is the campaign's result so far; undefined if no round is finite. */

@@ -1,4 +1,5 @@
 // What the scores of a round decide: those of the evaluators, and the comparison with the base version. Pure.
+import { isDeepStrictEqual } from 'node:util'
 import { findCondition } from '#crds/common/find-condition.ts'
 import { getMetricDirection } from '#crds/federated-round/metric-direction.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
@@ -7,7 +8,7 @@ import { hasClassWeights } from '#crds/federated-round/training.ts'
 import type { Problem, Reason } from '#crds/problems/problems.ts'
 import { roundValue } from '#crds/round-summary/rounding.ts'
 import { findWorsening, type Worsening } from '#federation/metrics/worsening.ts'
-import type { EvaluationSummary, Scores } from '#federation/wire/generated/tributary.ts'
+import type { CampaignState, EvaluationSummary, Scores } from '#federation/wire/generated/tributary.ts'
 import type { Observation } from './types.ts'
 
 /** Secure aggregation hides how many samples a node holds out. Assuming few widens the margins for noise. */
@@ -83,6 +84,31 @@ export function findObjection(
   )
 }
 
+/** With EveryRound, a round replaces an earlier one of its own campaign, which may be far better than the base version. */
+export function findRelapse(
+  spec: FederatedRoundSpec,
+  { round, comparison }: EvaluationSummary,
+  { history, best, publishedRound, publishedVersion, heldOutChangedIn }: CampaignState,
+): Problem | undefined {
+  const published = history.find((each) => each.round === publishedRound)
+  // The history is short, so after many withheld rounds the best one stands in.
+  const earlier = published ?? (best && best.round <= publishedRound ? best : undefined)
+  const before = earlier?.comparison
+  if (!earlier || !before || !comparison || heldOutChangedIn !== undefined) return undefined
+  // With perRound, other nodes evaluate each round. The base version has the same scores only on the same samples.
+  if (!isDeepStrictEqual(before.base, comparison.base)) return undefined
+  const found = judgeHeldOut(spec, { comparison: { ...comparison, base: before.metrics } })
+  if (!found) return undefined
+  const [value = 0, base = 0] = [found.value, found.base].map((score) => roundValue(score))
+  return {
+    reason: 'WorseThanBase',
+    message: `round ${round} was not published, because its ${found.metric} on the held-out samples is ${value}, and that of round ${earlier.round} is ${base}`,
+    ...(published && {
+      details: { scores: { metric: found.metric, value, base, baseVersion: publishedVersion } },
+    }),
+  }
+}
+
 /** A refit holds out too few samples for a comparison, and repeats what its first campaign did. */
 function inheritObjection(first: Observation['firstCampaign'], start: string): Problem | undefined {
   const withheld = first && findCondition(first, 'Improved')
@@ -93,7 +119,7 @@ function inheritObjection(first: Observation['firstCampaign'], start: string): P
 
 export function judgeHeldOut(
   spec: FederatedRoundSpec,
-  { comparison }: EvaluationSummary,
+  { comparison }: Pick<EvaluationSummary, 'comparison'>,
 ): Worsening | undefined {
   if (!comparison?.nodes) return undefined
   const samples = comparison.samples || comparison.nodes * ASSUMED_SAMPLES

@@ -21,7 +21,7 @@ export const WITHHELD = {
     conditions: { Improved: 'Warning' },
     brief: (facts) => `not published: ${formatWithheldScores(facts, 'worse than its base')}`,
     advice: warning(
-      'The trained model was not published, because it is clearly worse than the version that the campaign started from.',
+      'The trained model was not published, because it is clearly worse than the version that it would replace.',
       `Check the learning rate, the number of rounds and the nodes' newest data, and create the campaign again. ${OVERRIDE}`,
       DESCRIBE_CAMPAIGN,
     ),
