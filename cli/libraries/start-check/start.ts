@@ -18,6 +18,8 @@ import { checkModel } from './check-model.ts'
 import type { Judgment } from './judge-data.ts'
 import { planCampaign } from './model.ts'
 import { observeStart } from './observe.ts'
+import { getGroupSize } from '#crds/federated-round/quorum.ts'
+import { getPool } from '#operator/federated-round/participants/pool.ts'
 
 export interface StartOptions extends DataOptions {
   readonly now: number
@@ -97,6 +99,8 @@ export function checkSituation(round: Round, observed: Observation): StartFindin
   const cause = ('cause' in situation ? situation.cause : undefined) ?? situation.message
   const at = (message: string) => ({ ...locate(round, FIELDS[reason] ?? 'spec', message), reason })
   if (isPauseReason(reason)) return [toAdvice(at(`the campaign would wait: ${cause}`))]
-  const remedy = reason === 'NotEnoughNodes' ? '; lower completion.minUpdates or add nodes' : ''
+  const isBelowGroup = getPool(observed).length < (getGroupSize(round.spec) ?? 0)
+  const remedy =
+    reason === 'NotEnoughNodes' && !isBelowGroup ? '; lower completion.minUpdates or add nodes' : ''
   return [toBlocker(at(`the campaign would not start: ${cause}${remedy}`))]
 }

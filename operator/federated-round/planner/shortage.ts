@@ -11,6 +11,8 @@ import { findFacts } from './facts.ts'
 import { describeShortWindow, findNextOpening, findStart } from './windows.ts'
 import { listReviews } from '../participants/sites.ts'
 import { getRoundQuorum } from '../settings.ts'
+import { getGroupSize } from '#crds/federated-round/quorum.ts'
+import { getTrees } from '#crds/federated-round/spec-access.ts'
 
 export interface Shortage extends Problem {
   /** The earliest start, if it is known. */
@@ -128,7 +130,18 @@ function listNotes(observed: Observation, excluded: Excluded[]): string[] {
     recalled > 0 && `${recalled} that missed the deadline are asked again, because the quorum needs them`,
     unknown > 0 && `minCharge does not apply to ${unknown} that report no battery charge`,
     describeShortWindow(observed),
+    describeMasks(observed),
   ].filter((note) => typeof note === 'string')
+}
+
+/** No quorum can be lower than a group. */
+function describeMasks(observed: Observation): string | undefined {
+  const { spec } = observed.campaign
+  const size = getGroupSize(spec) ?? 0
+  const { length } = getPool(observed)
+  if (length === 0 || length >= size) return undefined
+  const remedy = getTrees(spec) ? ', or create the campaign with trainer.trees.histograms Plain' : ''
+  return `masks need a group of ${size}: add nodes${remedy}`
 }
 
 const countUnknownCharge = memoize((observed: Observation): number => {

@@ -3,13 +3,13 @@ import { findCondition } from '#crds/common/find-condition.ts'
 import { type Advice, critical } from '#crds/problems/advice.ts'
 import { hasQuorum, TOO_FEW_UPDATES } from '#crds/problems/campaign/causes.ts'
 import { LIST_NODES } from '#crds/problems/commands.ts'
-import { getTrees } from '#crds/federated-round/spec-access.ts'
 import type { Finding } from '../finding.ts'
 import type { Campaign, Profile } from '../snapshot.ts'
 import { type Context, escalate, findRoot, toNeighborKey } from './context.ts'
 import { MODEL_BLOCKERS } from './model.ts'
 import type { NodeProblem } from './node-groups.ts'
 import { type Problem, type Scope, toFinding } from './symptom.ts'
+import { getGroupSize } from '#crds/federated-round/quorum.ts'
 
 export interface Case {
   campaign: Campaign
@@ -85,9 +85,7 @@ export function refineAdvice(problem: Problem, subject: Case): Problem {
 
 /** Lowering minUpdates does not help then, because it cannot go below minMembers. */
 function isBelowGroup(matching: number, { spec }: Campaign): boolean {
-  const trees = getTrees(spec)
-  const masking = trees?.histograms === 'Masked' ? trees : spec.privacy?.secureAggregation
-  return matching > 0 && matching < (masking?.minMembers ?? 0)
+  return matching > 0 && matching < (getGroupSize(spec) ?? 0)
 }
 
 /** Offline nodes and unreadable data hit every campaign of a profile, so they are reported once, for the profile. */
