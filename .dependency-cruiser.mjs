@@ -8,7 +8,7 @@ const CDK8S = 'node_modules/(cdk8s|cdk8s-plus-[0-9]+|constructs)/'
 const OPTION_TABLES =
   '^libraries/federation/(campaign-types|aggregation/(configuration|preconditions)|codecs/configuration|(metrics|privacy|trainer|trees)/settings)\\.ts$|^libraries/training/(choice|configuration|data/output-kind|runtime/schedule|tflite/quantized/verdict)\\.ts$'
 /** Helpers without imports, which the kinds and the browser may use too. */
-const PURE_HELPERS = '^libraries/util/((sum|sorted-json)\\.ts$|text/(?!columns\\.ts$))'
+const PURE_HELPERS = '^libraries/util/((sum|sorted-json|memoize)\\.ts$|text/(?!columns\\.ts$))'
 /** Code that reads the node's token or sends requests with it. */
 const TOKEN_HOLDERS =
   '^edge-agent/fetcher/|^libraries/federation/wire/((token|channel|stream)\\.ts$|transfer/)'

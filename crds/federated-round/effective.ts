@@ -4,16 +4,16 @@
 import type { Dataset } from '../device-profile/dataset.ts'
 import { memoizeLast } from '#util/memoize.ts'
 import { DEFAULT_OFFLINE_SECONDS } from './completion.ts'
-import type { FederatedRoundSpec, FederatedRoundStatus } from './federated-round.ts'
+import type { FederatedRoundSpec } from './federated-round.ts'
 import { hasOldDefaults, withOldDefaults } from './old-defaults.ts'
 import { OLD_DEFAULTS, type Settings } from './settings-status.ts'
 import { getCampaignType } from './spec-access.ts'
 import { getTraining, type Split } from './training.ts'
 import { findMetricMismatch } from './until.ts'
 import { chooseClipping, isScaled, type ModelFacts } from './default-clipping.ts'
+import type { EffectiveSpec, StoredCampaign } from './spec-types.ts'
 
-/** The quorum stays open, because it follows the nodes: see quorum.ts. */
-export type EffectiveSpec = FederatedRoundSpec & { evaluation: { split: Split } }
+export type { EffectiveSpec, StoredCampaign }
 
 type DatasetFacts = Pick<
   Dataset,
@@ -130,12 +130,6 @@ export function findUndecided(spec: EffectiveSpec): string | undefined {
     `training.loss is not set, and the outputs of EdgeModel ${spec.modelRef?.name ?? ''} have no classes, below, scale or reconstruct, from which it would follow: ` +
     'create the campaign with training.loss.type SoftmaxCrossEntropy for classes, or MeanSquaredError for numbers'
   )
-}
-
-export interface StoredCampaign {
-  readonly metadata?: { readonly annotations?: Readonly<Record<string, string>> | undefined } | undefined
-  readonly spec: FederatedRoundSpec
-  readonly status?: FederatedRoundStatus | undefined
 }
 
 /** The settings that no longer follow the model and the profiles. Undefined if the campaign may still change them. */

@@ -3,7 +3,7 @@
 import { TRAINING_DEFAULTS } from '#federation/trainer/settings.ts'
 import type { FormerDefaults } from '../common/immutable.ts'
 import { DEFAULTS_ANNOTATION } from '../common/names.ts'
-import type { EffectiveSpec, StoredCampaign } from './effective.ts'
+import type { EffectiveSpec, StoredCampaign } from './spec-types.ts'
 import type { FederatedRoundSpec } from './federated-round.ts'
 import { OLD_DEFAULTS } from './settings-status.ts'
 import { getTraining } from './training.ts'

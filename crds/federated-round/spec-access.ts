@@ -4,7 +4,7 @@ import { type CampaignType, findType } from '#federation/campaign-types.ts'
 import type { FederatedRoundSpec } from './federated-round.ts'
 import type { ContainerTrainer } from './trainer.ts'
 import { Trees } from './trees.ts'
-import type { EffectiveSpec } from './effective.ts'
+import type { EffectiveSpec } from './spec-types.ts'
 import type { FullTraining } from './training.ts'
 
 type With<Field extends keyof FederatedRoundSpec> = {
