@@ -23,3 +23,5 @@ spec:
     epochs: 2
     batchSize: 16
     seed: 1
+  evaluation:
+    split: Tail # chooses files by a hash of their names, so every campaign holds out the same ones

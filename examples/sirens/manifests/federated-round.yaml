@@ -24,3 +24,4 @@ spec:
     seed: 1
   evaluation:
     holdoutFraction: 0.25
+    split: Tail # chooses files by a hash of their names, so every campaign holds out the same ones
