@@ -96,7 +96,7 @@ function listFlags({ name, task, label, splitBy }: DataSet): string[] {
   }
   return [
     ...['--data', join(dir, 'train.csv'), '--test', join(dir, 'test.csv')],
-    ...(task === 'anomalies' ? [] : ['--label', label]),
+    ...(task === 'anomalies' ? ['--ignore', label] : ['--label', label]),
     ...(task === 'anomalies' || task === 'forecast' ? ['--task', task] : []),
     ...(splitBy === undefined ? ['--nodes', String(NODES)] : ['--split-by', splitBy]),
   ]
