@@ -21,6 +21,7 @@ import { withReport } from './table/report.ts'
 import { applyLimits } from './value-limits.ts'
 import { areWindows, extendToLabels } from './windows/time-split.ts'
 import { noteLateLabels } from './windows/delayed-labels.ts'
+import { findLabelCodes } from './error-codes.ts'
 
 const MAX_HELD_OUT_EXCESS = 1.25
 
@@ -37,7 +38,7 @@ export function toSampleSet(read: Dataset | SampleSet): SampleSet {
       const { notes, ...whole } = divideTable(data, manifest, split)
       const division = applyLimits(data, whole, {
         limits: split.limits,
-        hasClasses: hasClassLabels(manifest),
+        labels: hasClassLabels(manifest) ? 'Classes' : manifest.loss.type === 'Model' ? 'Other' : 'Numbers',
         isIndependent: split.protectedUnit !== undefined,
       })
       data = withReport(withReport(data, { notes }), division.report ?? {})
@@ -51,7 +52,12 @@ export function toSampleSet(read: Dataset | SampleSet): SampleSet {
         count < request.minimum
           ? sequentialIndices(count)
           : splitIndices({ labels, count }, toSplit(data, split), path).training
-      return summarizeTable(data, samples, request)
+      const coded = request.labels ? findLabelCodes(data) : undefined
+      return summarizeTable(
+        data,
+        samples.filter((sample) => !coded?.has(sample)),
+        request,
+      )
     },
     getReport: () => ({ ...toDataReport(data), samples: data.rows - unused }),
   }

@@ -29,7 +29,7 @@ function apply(changes: object, limits: ValueLimit[]): SplitIndices {
   return applyLimits(
     table,
     { training, heldOut: Uint32Array.of(table.rows - 1) },
-    { limits, hasClasses: false, isIndependent: false },
+    { limits, labels: 'Other', isIndependent: false },
   )
 }
 
@@ -45,25 +45,6 @@ it.each([
   expect(report?.skipped).toEqual({ absurdValue: { ...ROWS, ...changes }.rows - kept.length })
 })
 
-it.each([
-  { labels: [0, 0, 0, 0, 999], kept: 4 },
-  { labels: [...new Array<number>(99).fill(0), 999], kept: 100 },
-])(
-  'narrows the limit only on a node whose labels deviate as a whole, and keeps $kept',
-  ({ labels, kept }) => {
-    const wide = { minimum: -5000, maximum: 5000, absurdDeviation: 500 }
-    const { training, heldOut } = apply(
-      {
-        rows: labels.length,
-        labels: Float32Array.from(labels),
-        features: new Float32Array(2 * labels.length),
-      },
-      [wide],
-    )
-    expect(training.length + heldOut.length).toBe(kept)
-  },
-)
-
 /** One column of 100 rows, with the last 20 held out. `extremes` replaces values, by row. */
 function applyToColumn(
   extremes: Record<number, number>,
@@ -75,7 +56,7 @@ function applyToColumn(
   const table = { path: 'rows', rows: 100, featureColumns: ['p'], features, labels } as unknown as Dataset
   const all = sequentialIndices(100)
   const split: SplitIndices = { training: all.subarray(0, 80), heldOut: all.subarray(80) }
-  const { report } = applyLimits(table, split, { hasClasses: true, isIndependent: false, ...options })
+  const { report } = applyLimits(table, split, { labels: 'Classes', isIndependent: false, ...options })
   return report?.skipped.absurdValue ?? 0
 }
 
@@ -87,6 +68,7 @@ it.each<[string, Parameters<typeof applyToColumn>, number]>([
   ['a value that marks a rare class', [{ 1: 255, 2: 255, 3: 255 }, LIMITED, [1, 2, 50]], 1],
   ['a held-out code that no survey has seen', [{ 90: -9999 }, {}], 1],
   ['a held-out code that the training rows have too', [{ 5: -9999, 90: -9999 }, {}], 1],
+  ['a frequent code, which stands for a missing value', [{ 85: -9999, 90: -9999, 95: -9999 }, {}], 0],
   ['a held-out value in a long tail', [{ 90: 900 }, {}], 0],
   ['a held-out code under a Rows guarantee', [{ 90: -9999 }, { isIndependent: true }], 0],
 ])('judges %s', (_name, input, skipped) => {

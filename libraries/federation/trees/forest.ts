@@ -7,7 +7,6 @@ import { SPLIT_WORDS } from '#kernels/boosting.ts'
 import { toBytes } from '#util/typed-arrays.ts'
 import type { ValueLimit } from '../wire/generated/tributary.ts'
 import type { TreeShape } from './shape.ts'
-import { MAX_RATIO } from '../survey/pooled-column.ts'
 
 export interface Forest {
   /** The mean and the deviation of each feature, which place its grid. */
@@ -70,19 +69,13 @@ export function addSteps(shape: TreeShape, splits: Int32Array, steps: number): I
 /** A surveyed label lies this many deviations from the mean only if it outweighs 90,000 others. */
 const MAX_LABEL_DEVIATIONS = 300
 
-interface LabelLimit extends ValueLimit {
-  /** See `narrowLimit` in data-readers/value-limits.ts. */
-  readonly absurdDeviation: number
-}
-
 /** Nodes skip the labels beyond it, because one error code would decide its leaf. Classes have no limit. */
-export function getLabelLimits({ loss }: TreeShape, { labelScale, base }: Forest): LabelLimit[] {
+export function getLabelLimits({ loss }: TreeShape, { labelScale, base }: Forest): ValueLimit[] {
   if (loss !== 'Squared') return []
   const [center = 0, width = 1, deviation = 1] = labelScale
   const mean = center + width * (base[0] ?? 0)
-  const unit = deviation * Math.abs(width)
-  const reach = MAX_LABEL_DEVIATIONS * unit
-  return [{ minimum: mean - reach, maximum: mean + reach, absurdDeviation: MAX_RATIO * unit }]
+  const reach = MAX_LABEL_DEVIATIONS * deviation * Math.abs(width)
+  return [{ minimum: mean - reach, maximum: mean + reach }]
 }
 
 export function encodeForest(forest: Forest): Uint8Array {
