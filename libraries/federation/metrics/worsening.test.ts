@@ -48,6 +48,15 @@ it.each<[string, ComparedScores, string | undefined]>([
     'accuracy',
   ],
   ['the same without a baseline', compare(400, { accuracy: [0.83, 0.43], loss: [3.3, 0.9] }), 'accuracy'],
+  [
+    'twice the loss with a slipped threshold',
+    compare(
+      2400,
+      { accuracy: [0.835, 0.82], balancedAccuracy: [0.7, 0.83], loss: [0.36, 0.8] },
+      { baseline: SEEN.baseline, balancedSamples: 1700 },
+    ),
+    'loss',
+  ],
   ['an overconfident but better model', compare(300, { accuracy: [0.5, 0.9], loss: [0.69, 2] }), undefined],
   ["a trainer's negative loss", compare(300, { loss: [-10, -9] }), undefined],
   [

@@ -49,11 +49,15 @@ export function findWorsening(scores: ComparedScores, hasClassWeights: boolean):
   const bar = hasClassWeights ? getWeightedBar(scores) : base
   const metric = COMPARED_METRICS.find((name) => isClearlyWorse(name, metrics, bar, scores))
   const getChange = (name: ComparedMetric): number => (metrics[name] ?? NaN) - (base[name] ?? NaN)
+  // Without class weights, a trained model's balanced accuracy can also rise because its threshold has slipped.
+  const gains = COMPARED_METRICS.filter(
+    (name) => name !== 'loss' && (name !== 'balancedAccuracy' || !beatsBaseline(base, scores.baseline ?? {})),
+  )
   const hasGained =
     (getChange('loss') < 0 && !hasLostClasses(scores)) ||
     // Class weights give up loss and accuracy for this metric.
     (hasClassWeights && getChange('balancedAccuracy') > MIN_SHARE) ||
-    COMPARED_METRICS.some((name) => name !== 'loss' && isClearlyWorse(name, base, metrics, scores))
+    gains.some((name) => isClearlyWorse(name, base, metrics, scores))
   return metric && !hasGained
     ? { metric, value: metrics[metric] ?? NaN, base: base[metric] ?? NaN }
     : undefined
