@@ -14,6 +14,7 @@ import { getOperatorType } from './campaign-types/index.ts'
 import { findNewerVersion } from '../runtime/newer-version.ts'
 import type { Observation } from './types.ts'
 import { findObjection, findRelapse, formatDecidingMetric, getDecidingValue } from './scores.ts'
+import { findRivalObjection } from './rival.ts'
 
 /** Returns the last round that was merged and evaluated. */
 export function findLastDoneRound(observed: Observation): RoundState | undefined {
@@ -110,7 +111,11 @@ export function findWithheld(observed: Observation, done: RoundState): Problem |
   const isForced = campaign.spec.publishAnyway && !findNewerVersion(model?.lineage, campaign.uid, baseVersion)
   const publishes = publishesModel(campaign.spec) && campaign.spec.publish !== 'Never'
   if (!publishes || isForced) return undefined
-  return findObjection(observed, result, baseVersion) ?? findRelapse(campaign.spec, result, hub.state)
+  return (
+    findObjection(observed, result, baseVersion) ??
+    findRelapse(campaign.spec, result, hub.state) ??
+    findRivalObjection(observed, result, baseVersion)
+  )
 }
 
 /** Returns the round whose model is the campaign's result so far; undefined if no round is finite. */

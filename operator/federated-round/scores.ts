@@ -98,13 +98,22 @@ export function findRelapse(
   // With perRound, other nodes evaluate each round. The base version has the same scores only on the same samples.
   if (!isDeepStrictEqual(before.base, comparison.base)) return undefined
   const found = judgeHeldOut(spec, { comparison: { ...comparison, base: before.metrics } })
-  if (!found) return undefined
+  return found && describeWorse(round, found, `round ${earlier.round}`, published && publishedVersion)
+}
+
+/** @param other what the round was compared with; `version` is its version, if that is known */
+export function describeWorse(
+  round: number,
+  found: Worsening,
+  other: string,
+  version: number | undefined,
+): Problem {
   const [value = 0, base = 0] = [found.value, found.base].map((score) => roundValue(score))
   return {
     reason: 'WorseThanBase',
-    message: `round ${round} was not published, because its ${found.metric} on the held-out samples is ${value}, and that of round ${earlier.round} is ${base}`,
-    ...(published && {
-      details: { scores: { metric: found.metric, value, base, baseVersion: publishedVersion } },
+    message: `round ${round} was not published, because its ${found.metric} on the held-out samples is ${value}, and that of ${other} is ${base}`,
+    ...(version !== undefined && {
+      details: { scores: { metric: found.metric, value, base, baseVersion: version } },
     }),
   }
 }

@@ -14,7 +14,7 @@ export function formatWithheldScores({ scores }: BriefFacts, fallback: string): 
   return `${metric} ${format(value)}, but v${baseVersion} has ${format(base)}`
 }
 
-const OVERRIDE = 'To publish this result, set spec.publishAnyway to true.'
+const OVERRIDE = 'Unless a newer version exists, spec.publishAnyway: true publishes this result.'
 
 export const WITHHELD = {
   WorseThanBase: {
