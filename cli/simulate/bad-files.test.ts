@@ -10,6 +10,7 @@ import { prepareSimulation } from '#simulation/prepare.ts'
 import { simulate } from '#simulation/simulate.ts'
 import { CLI_ENTRY } from '../testing/entry.ts'
 import { generateRows, type Job, REGRESSION, toCsv, train, writeJob } from '../testing/job-folder.ts'
+import { LABEL_CODE } from '#data-readers/error-codes.ts'
 
 type Row = ReturnType<Job['row']>
 
@@ -62,10 +63,11 @@ it('skips the error codes of an input and of the label, in training and in the m
   for (const { round, final } of runs) {
     expect(final?.test?.['r2']).toBeGreaterThan(0.8)
     expect(round.status?.evaluation?.metrics['r2']).toBeGreaterThan(0.8)
-    expect(round.status?.data?.skipped).toEqual({ absurdValue: round.metadata.name === 'trees' ? 6 : 12 })
+    expect(round.status?.data?.skipped).toEqual({ absurdValue: round.metadata.name === 'trees' ? 8 : 12 })
     expect(round.status?.outliers).toMatchObject([
-      { node: 'c', message: expect.stringContaining('column "p", the label') as string },
+      { node: 'c', message: expect.stringContaining('column "p"') as string },
     ])
+    expect(round.status?.data?.notes).toMatchObject([{ node: 'c', message: LABEL_CODE }])
   }
 })
 

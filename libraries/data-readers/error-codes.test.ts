@@ -12,7 +12,14 @@ it.each<[string, Record<number, number>, number, number[]]>([
   ['missing labels', { 3: NaN, 40: NaN }, 1, []],
 ])('judges %s', (_name, extremes, steps, samples) => {
   const labels = Float32Array.from({ length: 100 }, (_, at) => extremes[at] ?? at % 10)
-  expect([...findLabelCodes({ labels, rows: 100 / steps })]).toEqual(samples)
+  expect([...findLabelCodes({ labels, rows: 100 / steps })].sort((a, b) => a - b)).toEqual(samples)
+})
+
+it('keeps an output of another scale that few samples have', () => {
+  const labels = Float32Array.from({ length: 200 }, (_, at) =>
+    at % 2 === 0 ? at % 14 : at < 20 ? 5000 : NaN,
+  )
+  expect(findLabelCodes({ labels, rows: 100 }).size).toBe(0)
 })
 
 it('keeps the rare amounts among zeros', () => {

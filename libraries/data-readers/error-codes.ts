@@ -23,13 +23,14 @@ export const LABEL_CODE =
 
 /** Picks evenly spaced positions of a list. */
 export function pickForQuartiles(count: number): number[] {
-  const length = count < QUARTILE_SAMPLES.minimum ? 0 : Math.min(count, QUARTILE_SAMPLES.maximum)
+  const length = Math.min(count, QUARTILE_SAMPLES.maximum)
   return Array.from({ length }, (_, at) => Math.floor((at * count) / length))
 }
 
 /** A value that is the same in a quarter of the samples or more, such as a rare count, may have no range. */
 export function measureRange(picked: Float32Array, reach: number): Range | undefined {
   const values = picked.filter(Number.isFinite).sort()
+  if (values.length < QUARTILE_SAMPLES.minimum) return undefined
   const [low = 0, middle = 0, high = 0] = [1, 2, 3].map((quarter) => values[(quarter * values.length) >> 2])
   const width = reach * (high - low)
   return low < middle && middle < high ? { minimum: low - width, maximum: high + width } : undefined
@@ -39,17 +40,20 @@ export function measureRange(picked: Float32Array, reach: number): Range | undef
 export const isWithin = (value: number, range: Range | undefined): boolean =>
   !range || !(value < range.minimum || value > range.maximum)
 
-/** Returns the samples with a code among their labels, which must be quantities. */
+/** Returns the samples with a code among their labels, which must be quantities. Each output has its own range. */
 export function findLabelCodes({ labels, rows }: Pick<Dataset, 'labels' | 'rows'>): Set<number> {
-  const picked = Float32Array.from(pickForQuartiles(labels.length), (at) => labels[at] as number)
-  const near = measureRange(picked, REACH.repeated)
-  const counts = countByClass(labels.filter((label) => !isWithin(label, near)))
-  if (counts.size === 0 || counts.size > MAX_CODES) return new Set()
-  const far = measureRange(picked, REACH.single)
-  // A forecast of several steps has each row in as many samples.
-  const steps = labels.length / rows
-  const isCode = (label: number): boolean => (counts.get(label) ?? 0) > steps || !isWithin(label, far)
-  return new Set(
-    listIndices(rows, (sample) => labels.subarray(sample * steps, (sample + 1) * steps).some(isCode)),
-  )
+  const outputs = labels.length / rows
+  const coded = new Set<number>()
+  for (let output = 0; output < outputs; output++) {
+    const get = (sample: number): number => labels[sample * outputs + output] as number
+    const picked = Float32Array.from(pickForQuartiles(rows), get)
+    const near = measureRange(picked, REACH.repeated)
+    const beyond = near ? [...listIndices(rows, (sample) => !isWithin(get(sample), near))] : []
+    const counts = countByClass(beyond.map(get))
+    if (counts.size === 0 || counts.size > MAX_CODES) continue
+    const far = measureRange(picked, REACH.single)
+    for (const sample of beyond)
+      if (counts.get(get(sample)) !== 1 || !isWithin(get(sample), far)) coded.add(sample)
+  }
+  return coded
 }

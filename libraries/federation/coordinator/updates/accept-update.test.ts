@@ -312,7 +312,7 @@ describe('recovery of updates lost with an edge controller', () => {
     async ({ takesLate, want }) => {
       const campaign = await withFirstRoundClosed(DROP)
       campaign.setHubRules({ settledRound: 0, takesLate })
-      await campaign.saveStart({ graphs: {} } as never)
+      await campaign.saveStart({ graphs: {}, parameters: {} } as never)
       campaign.presence.update('b', { kept: keeps(by(1), by(1)) })
       expect(computeAssignment(campaign, 'b').kind).toMatchObject({ $case: 'train', value: { round: want } })
     },
