@@ -30,7 +30,8 @@ export function chooseClipping(
   // With unscaled inputs, a low rate of SGD makes up for large gradients. The usual norm would stall such a campaign.
   const needed =
     optimizer.type === 'SGD' && !hasScaledInputs(model) ? SMALLEST_STEP / optimizer.learningRate : 0
-  return { type: 'Norm', maximum: Math.min(Math.max(MAXIMUM_NORM, Math.round(needed)), 1e9) }
+  // The keys are in the order in which the API server returns them from the status, so that the plan's text stays the same.
+  return { maximum: Math.min(Math.max(MAXIMUM_NORM, Math.round(needed)), 1e9), type: 'Norm' }
 }
 
 /** The gradients of other losses have the unit of the labels, so no fixed norm suits them. */

@@ -21,6 +21,7 @@ import { decide } from './decide.ts'
 import { buildCampaignPlan } from './plan.ts'
 import { identifyCampaign } from './restore/record.ts'
 import { awaitFirstStatus, getRoundQuorum, resolveCampaign } from './settings.ts'
+import { toSortedJson } from '#util/sorted-json.ts'
 
 describe('an open quorum', () => {
   const campaign = aCampaign({ completion: {} })
@@ -110,8 +111,10 @@ describe('the settings of immutable fields', () => {
       loss: 'SoftmaxCrossEntropy',
       gradientClipping: { type: 'Norm', maximum: 5 },
     })
+    // The API server sorts the keys. A site's approval covers the plan's text.
+    const stored = JSON.parse(toSortedJson(status)) as FederatedRoundStatus
     const withoutModel = { ...SOURCES, models: new Cache<never>(() => undefined) }
-    expect(toPlan(resolveCampaign(withoutModel, toResource(manifest, status), true))).toEqual(toPlan(first))
+    expect(toPlan(resolveCampaign(withoutModel, toResource(manifest, stored), true))).toEqual(toPlan(first))
   })
 
   it('fail a campaign whose loss nothing decides', () => {
