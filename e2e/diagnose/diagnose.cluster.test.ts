@@ -59,7 +59,11 @@ async function create(
 }
 
 async function createRecord(namespace: string, name: string, uid: string, status = {}): Promise<void> {
-  const of = { ...campaign(status, { rounds: 5, completion: {} }), metadata: metadata(name, { uid }) }
+  // Like the live campaigns here, it has no status.settings, and so the defaults of 0.6.
+  const of = {
+    ...campaign({ phase: 'Training', ...status }, { rounds: 5, completion: {} }),
+    metadata: metadata(name, { uid }),
+  }
   await create(campaignRecords, namespace, record(of, rounds(3)))
 }
 
