@@ -55,3 +55,30 @@ it('prints a valid campaign with the best number of rounds, once the first has c
   expect(spec).not.toHaveProperty('until')
   expect((await refit('first')).errors).toContain('first-refit exists already')
 })
+
+it('prints no refit of a campaign whose result was withheld', async () => {
+  await kubectl(['apply', '--filename=-'], minimalRound({}, 'worse'))
+  const cause = {
+    reason: 'WorseThanBase',
+    message: 'round 3 was not published',
+    lastTransitionTime: '2026-01-02T00:00:00Z',
+  }
+  const status = {
+    phase: 'Completed',
+    round: 3,
+    conditions: [{ type: 'Improved', status: 'False', ...cause }],
+  }
+  await kubectl([
+    'patch',
+    'fr/worse',
+    '--subresource=status',
+    '--type=merge',
+    '-p',
+    JSON.stringify({ status }),
+  ])
+  expect(await refit('worse')).toMatchObject({
+    status: 1,
+    output: '',
+    errors: expect.stringContaining(cause.message) as string,
+  })
+})

@@ -11,6 +11,7 @@ import { parseTarget } from '../cluster/target.ts'
 import { print, printNote } from '../output/print.ts'
 import { getEffectiveSpec } from '#crds/federated-round/effective.ts'
 import { hasOldDefaults, inheritDefaults } from '#crds/federated-round/old-defaults.ts'
+import { findCondition } from '#crds/common/find-condition.ts'
 
 export async function printRefit(text: string, flags: ReaderFlags): Promise<void> {
   const { name: original } = parseTarget(text)
@@ -28,6 +29,11 @@ export async function printRefit(text: string, flags: ReaderFlags): Promise<void
   if (status.phase !== 'Completed')
     throw new Error(
       `${original} is ${status.phase ?? 'not started'}, but a refit needs the best round of a completed campaign; see tributary watch ${original}`,
+    )
+  const withheld = findCondition(campaign, 'Improved')
+  if (withheld?.reason === 'WorseThanBase')
+    throw new Error(
+      `${original} cannot have a refit, which would repeat a withheld result: ${withheld.message}; see tributary why fr/${original}`,
     )
   const name = chooseName(original, REFIT_SUFFIX, [])
   if (names.includes(name)) printNote(`${name} exists already; to run the refit again, delete it first`)
