@@ -14,13 +14,7 @@ import { ModelState_Phase as Phase } from '#federation/wire/generated/tributary.
 import type { ModelState } from '#federation/wire/generated/tributary.ts'
 import { getSpecMasking } from '#federation/privacy/settings-from-spec.ts'
 import type { EdgeModelResource } from '../runtime/custom-resources.ts'
-import {
-  toCampaign,
-  toDataProfile,
-  toEdgeControllerView,
-  toNodeViews,
-  toTrainingPodView,
-} from '../runtime/views.ts'
+import { toDataProfile, toEdgeControllerView, toNodeViews, toTrainingPodView } from '../runtime/views.ts'
 import { isConditionTrue } from '../runtime/conditions.ts'
 import type { FederatedRound } from '../runtime/types.ts'
 import type { AllowedTrainers } from './allowed-trainers.ts'
@@ -34,7 +28,6 @@ import { toSitePod } from './participants/sites.ts'
 import { listSites } from '../runtime/sites.ts'
 import { isEvaluatorPod } from './training-pod/profile-config.ts'
 import { resolveCampaign } from './settings.ts'
-import { findRivalUid } from './rival.ts'
 
 export interface Sources
   extends BudgetSources, Pick<Caches, 'campaigns' | 'models' | 'profiles' | 'nodes' | 'pods'> {
@@ -91,19 +84,13 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
   // The hub gets its plan a moment before the status shows a round.
   if (basics.hub.kind !== 'known' || basics.hub.state.known)
     basics.campaign = resolveCampaign(sources, resource, true)
-  const planned = { ...basics, ...observeRival(sources, basics), ...(await fetchPlanning(sources, basics)) }
+  const planned = { ...basics, ...(await fetchPlanning(sources, basics)) }
   // Only training has a completion record. Other tasks publish nothing, so they may run again after a restore.
   const observed =
     planned.hub.kind === 'known' && publishesModel(campaign.spec)
       ? { ...planned, ...(await fetchCompletionRecord(sources, campaign)) }
       : planned
   return { ...observed, budgets: await observeBudgets(sources, observed) }
-}
-
-function observeRival({ campaigns }: Sources, observed: Observation): Pick<Observation, 'rival'> {
-  const uid = findRivalUid(observed)
-  const [rival] = uid ? campaigns.list(({ metadata }) => metadata.uid === uid) : []
-  return rival ? { rival: toCampaign(rival) } : {}
 }
 
 function observeFirstCampaign(

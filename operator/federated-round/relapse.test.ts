@@ -6,9 +6,16 @@ import { findRelapse } from './scores.ts'
 const UNTRAINED = { accuracy: 0.5, loss: 0.69 }
 const scored = (round: number, accuracy: number, base = UNTRAINED) => ({
   round,
-  comparison: { nodes: 4, samples: 400, metrics: { accuracy, loss: 1.1 - accuracy }, base },
+  comparison: {
+    nodes: 4,
+    samples: 400,
+    metrics: { accuracy, loss: 1.1 - accuracy },
+    base,
+    baseline: { accuracy: 0.5 },
+  },
 })
 const GOOD = scored(3, 0.95)
+const OTHER = scored(3, 0.95, { accuracy: 0.6, loss: 0.68 })
 
 it.each([
   { name: 'a collapse', accuracy: 0.6, state: { history: [GOOD] }, says: 'round 3 is 0.95' },
@@ -19,12 +26,8 @@ it.each([
     says: 'round 3 is 0.95',
   },
   { name: 'noise', accuracy: 0.94, state: { history: [GOOD] } },
-  { name: 'changed samples', accuracy: 0.6, state: { history: [GOOD], heldOutChangedIn: 4 } },
-  {
-    name: 'other nodes',
-    accuracy: 0.6,
-    state: { history: [scored(3, 0.95, { accuracy: 0.6, loss: 0.68 })] },
-  },
+  { name: 'other samples, which may be harder', accuracy: 0.6, state: { history: [OTHER] } },
+  { name: 'a guess on other samples', accuracy: 0.5, state: { history: [OTHER] }, says: 'round 3 is 0.95' },
   {
     name: 'a campaign without a version',
     accuracy: 0.6,

@@ -1,55 +1,33 @@
-// Compares a result with another campaign's, where the base version is not what the nodes serve. The nodes have not
-// scored that model for this campaign, so the other campaign's status must show scores of the same rows. Pure.
-import { isDeepStrictEqual } from 'node:util'
-import { servesPersonalized } from '#crds/federated-round/personalization.ts'
+// Compares a result with the version that it would replace, where the nodes have not scored that as they serve it. The
+// scores that the version was published with stand in. Pure.
 import type { Problem } from '#crds/problems/problems.ts'
 import type { EvaluationSummary } from '#federation/wire/generated/tributary.ts'
-import type { FederatedRound } from '../runtime/types.ts'
+import { findNewerVersion } from '../runtime/newer-version.ts'
 import { describeWorse, judgeHeldOut } from './scores.ts'
 import type { Observation } from './types.ts'
 
-/** The campaign that has published the model's newest version that was not rolled back, if it is another one. */
-export function findRivalUid({
-  model,
-  campaign,
-}: Pick<Observation, 'model' | 'campaign'>): string | undefined {
-  const { versions = [], rollout } = model?.lineage ?? {}
-  const newest = versions.find(({ version }) => !rollout?.refused.includes(version))
-  return newest?.campaign === campaign.uid ? undefined : newest?.campaign
-}
-
 export function findRivalObjection(
-  { campaign, rival }: Pick<Observation, 'campaign' | 'rival'>,
+  { campaign, model }: Pick<Observation, 'campaign' | 'model'>,
   { round, comparison }: EvaluationSummary,
   baseVersion: number,
 ): Problem | undefined {
-  const { metrics, samples = 0, nodes } = rival?.status?.comparison ?? {}
-  if (!rival || !metrics || !comparison || !isUnscored(campaign, rival, baseVersion)) return undefined
-  if (
-    samples !== comparison.samples ||
-    nodes !== comparison.nodes ||
-    !isDeepStrictEqual(getRows(campaign), getRows(rival))
-  )
-    return undefined
-  const found = judgeHeldOut(campaign.spec, { comparison: { ...comparison, base: metrics } })
-  return found && describeWorse(round, found, `version ${getVersion(rival)}`, getVersion(rival))
+  const version =
+    findNewerVersion(model?.lineage, campaign.uid, baseVersion) ??
+    (dropsPersonalModels({ campaign, model }, baseVersion) ? baseVersion : undefined)
+  const rival = model?.lineage?.versions.find((each) => each.version === version)
+  // A refit holds out too few samples for a comparison.
+  if (!rival || !comparison || campaign.isRefit) return undefined
+  // The other campaign may have had another loss function, or class weights.
+  const { loss: _loss, ...base } = rival.metrics
+  const found = judgeHeldOut(campaign.spec, { comparison: { ...comparison, base } })
+  return found && describeWorse(round, found, `version ${rival.version}`, rival.version)
 }
 
-const getVersion = ({ status }: FederatedRound): number => Number(status?.modelVersion?.slice(1) ?? 0)
-
-/** The rival ran at the same time, or its nodes serve personal parameters that this campaign does not load. */
-function isUnscored(own: FederatedRound, rival: FederatedRound, baseVersion: number): boolean {
-  const hasLocal = ({ spec }: FederatedRound): boolean => spec.personalization?.type === 'LocalParameters'
-  return (
-    getVersion(rival) > baseVersion || (hasLocal(rival) && servesPersonalized(rival.spec) && !hasLocal(own))
-  )
+/** The base version's file may have untrained layers, which a campaign without personalization does not replace. */
+function dropsPersonalModels(
+  { campaign, model }: Pick<Observation, 'campaign' | 'model'>,
+  baseVersion: number,
+): boolean {
+  const agents = campaign.spec.personalization ? [] : (model?.agents ?? [])
+  return agents.some(({ version, personal }) => version === baseVersion && personal && personal.round > 0)
 }
-
-/** What decides the held-out rows, besides the data. */
-const getRows = ({ spec: { dataset, evaluation, training }, retrains }: FederatedRound): unknown[] => [
-  dataset,
-  evaluation.split,
-  evaluation.holdoutFraction,
-  training?.seed ?? 0,
-  retrains,
-]

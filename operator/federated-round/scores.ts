@@ -88,16 +88,17 @@ export function findObjection(
 export function findRelapse(
   spec: FederatedRoundSpec,
   { round, comparison }: EvaluationSummary,
-  { history, best, publishedRound, publishedVersion, heldOutChangedIn }: CampaignState,
+  { history, best, publishedRound, publishedVersion }: CampaignState,
 ): Problem | undefined {
   const published = history.find((each) => each.round === publishedRound)
   // The history is short, so after many withheld rounds the best one stands in.
   const earlier = published ?? (best && best.round <= publishedRound ? best : undefined)
   const before = earlier?.comparison
-  if (!earlier || !before || !comparison || heldOutChangedIn !== undefined) return undefined
-  // With perRound, other nodes evaluate each round. The base version has the same scores only on the same samples.
-  if (!isDeepStrictEqual(before.base, comparison.base)) return undefined
-  const found = judgeHeldOut(spec, { comparison: { ...comparison, base: before.metrics } })
+  if (!earlier || !before || !comparison) return undefined
+  // The base version has the same scores only on the same samples. Other samples may just be harder, so the lenient
+  // rule for known samples then applies: the round must also be no better than the baseline.
+  const wasTrainedOn = comparison.wasTrainedOn || !isDeepStrictEqual(before.base, comparison.base)
+  const found = judgeHeldOut(spec, { comparison: { ...comparison, base: before.metrics, wasTrainedOn } })
   return found && describeWorse(round, found, `round ${earlier.round}`, published && publishedVersion)
 }
 

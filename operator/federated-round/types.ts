@@ -63,8 +63,6 @@ export interface ObservedBudgets {
 export interface Observation {
   now: number
   campaign: FederatedRound
-  /** The other campaign that has published the version that the nodes serve, if it still exists. */
-  rival?: FederatedRound | undefined
   /** The campaign that a refit repeats, if it still exists. */
   firstCampaign?: Pick<FederatedRound, 'name' | 'status'> | undefined
   model: ModelView | undefined
