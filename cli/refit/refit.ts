@@ -11,7 +11,7 @@ import { parseTarget } from '../cluster/target.ts'
 import { print, printNote } from '../output/print.ts'
 import { getEffectiveSpec } from '#crds/federated-round/effective.ts'
 import { hasOldDefaults, inheritDefaults } from '#crds/federated-round/old-defaults.ts'
-import { findCondition } from '#crds/common/find-condition.ts'
+import { findWorseResult } from '#crds/federated-round/worse-result.ts'
 
 export async function printRefit(text: string, flags: ReaderFlags): Promise<void> {
   const { name: original } = parseTarget(text)
@@ -30,8 +30,8 @@ export async function printRefit(text: string, flags: ReaderFlags): Promise<void
     throw new Error(
       `${original} is ${status.phase ?? 'not started'}, but a refit needs the best round of a completed campaign; see tributary watch ${original}`,
     )
-  const withheld = findCondition(campaign, 'Improved')
-  if (withheld?.reason === 'WorseThanBase')
+  const withheld = findWorseResult(campaign)
+  if (withheld)
     throw new Error(
       `${original} cannot have a refit, which would repeat a withheld result: ${withheld.message}; see tributary why fr/${original}`,
     )

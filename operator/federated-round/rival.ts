@@ -20,7 +20,7 @@ export function findRivalObjection(
   // The other campaign may have had another loss function, or class weights.
   const { loss: _loss, ...base } = rival.metrics
   const found = judgeHeldOut(campaign.spec, { comparison: { ...comparison, base } })
-  return found && describeWorse(round, found, `version ${rival.version}`, rival.version)
+  return found && describeWorse(round, found, { name: `version ${rival.version}`, version: rival.version })
 }
 
 /** The base version's file may have untrained layers, which a campaign without personalization does not replace. */

@@ -1,11 +1,11 @@
 // What the scores of a round decide: those of the evaluators, and the comparison with the base version. Pure.
 import { isDeepStrictEqual } from 'node:util'
-import { findCondition } from '#crds/common/find-condition.ts'
 import { getMetricDirection } from '#crds/federated-round/metric-direction.ts'
+import { findWorseResult } from '#crds/federated-round/worse-result.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { getBestMetric } from '#crds/federated-round/spec-access.ts'
 import { hasClassWeights } from '#crds/federated-round/training.ts'
-import type { Problem, Reason } from '#crds/problems/problems.ts'
+import type { Problem } from '#crds/problems/problems.ts'
 import { roundValue } from '#crds/round-summary/rounding.ts'
 import { findWorsening, type Worsening } from '#federation/metrics/worsening.ts'
 import type { CampaignState, EvaluationSummary, Scores } from '#federation/wire/generated/tributary.ts'
@@ -13,6 +13,7 @@ import type { Observation } from './types.ts'
 
 /** Secure aggregation hides how many samples a node holds out. Assuming few widens the margins for noise. */
 const ASSUMED_SAMPLES = 20
+const EVALUATORS = "the evaluators' data"
 
 /** A trainer's metric may have the name of an inherited property, such as `constructor`. */
 export function getMetric({ metrics }: Pick<EvaluationSummary, 'metrics'>, name: string): number | undefined {
@@ -55,33 +56,25 @@ export function findObjection(
   const { spec, isRefit } = campaign
   const { round, scores } = result
   const start = `round ${round} was not published, because`
-  const object = (reason: Reason, data: string, found: Worsening | undefined): Problem | undefined => {
-    if (!found) return undefined
-    const [value = 0, base = 0] = [found.value, found.base].map((score) => roundValue(score))
-    const message = `${start} its ${found.metric} on ${data} is ${value}, and that of version ${baseVersion} is ${base}`
-    return { reason, message, details: { scores: { metric: found.metric, value, base, baseVersion } } }
-  }
+  const other = { name: `version ${baseVersion}`, version: baseVersion }
   const compared = compareWithBase(spec, scores)
   const metric = getBestMetric(spec)
   if (spec.evaluators?.mustImprove && !compared?.isBetter) {
-    const message = `${start} the evaluators could not compare it with version ${baseVersion}: ${explainNoScore(scores, metric)}`
-    return (
-      object('NotImproved', "the evaluators' data", compared && { metric, ...compared }) ?? {
-        reason: 'NotCompared',
-        message,
-      }
-    )
+    if (compared)
+      return { ...describeWorse(round, { metric, ...compared }, other, EVALUATORS), reason: 'NotImproved' }
+    const message = `${start} the evaluators could not compare it with ${other.name}: ${explainNoScore(scores, metric)}`
+    return { reason: 'NotCompared', message }
   }
-  return (
-    (isRefit
-      ? inheritObjection(firstCampaign, start)
-      : object('WorseThanBase', 'the held-out samples', judgeHeldOut(spec, result))) ??
-    object(
-      'WorseThanBase',
-      "the evaluators' data",
-      scores?.basis ? findWorsening(scores, hasClassWeights(spec.training)) : undefined,
-    )
-  )
+  const heldOut = isRefit ? undefined : judgeHeldOut(spec, result)
+  if (heldOut) return describeWorse(round, heldOut, other)
+  // A refit holds out too few samples for a comparison, and repeats what its first campaign did.
+  const first = isRefit && firstCampaign && findWorseResult(firstCampaign)
+  if (first) {
+    const message = `${start} it is a refit of ${firstCampaign.name}, whose ${first.message}`
+    return { reason: 'WorseThanBase', message, details: first.details }
+  }
+  const evaluated = scores?.basis ? findWorsening(scores, hasClassWeights(spec.training)) : undefined
+  return evaluated && describeWorse(round, evaluated, other, EVALUATORS)
 }
 
 /** With EveryRound, a round replaces an earlier one of its own campaign, which may be far better than the base version. */
@@ -99,32 +92,27 @@ export function findRelapse(
   // rule for known samples then applies: the round must also be no better than the baseline.
   const wasTrainedOn = comparison.wasTrainedOn || !isDeepStrictEqual(before.base, comparison.base)
   const found = judgeHeldOut(spec, { comparison: { ...comparison, base: before.metrics, wasTrainedOn } })
-  return found && describeWorse(round, found, `round ${earlier.round}`, published && publishedVersion)
+  return (
+    found &&
+    describeWorse(round, found, { name: `round ${earlier.round}`, version: published && publishedVersion })
+  )
 }
 
-/** @param other what the round was compared with; `version` is its version, if that is known */
+/** @param other what the round was compared with; `version` is absent if that is unknown */
 export function describeWorse(
   round: number,
   found: Worsening,
-  other: string,
-  version: number | undefined,
+  { name, version }: { readonly name: string; readonly version: number | undefined },
+  data = 'the held-out samples',
 ): Problem {
   const [value = 0, base = 0] = [found.value, found.base].map((score) => roundValue(score))
   return {
     reason: 'WorseThanBase',
-    message: `round ${round} was not published, because its ${found.metric} on the held-out samples is ${value}, and that of ${other} is ${base}`,
+    message: `round ${round} was not published, because its ${found.metric} on ${data} is ${value}, and that of ${name} is ${base}`,
     ...(version !== undefined && {
       details: { scores: { metric: found.metric, value, base, baseVersion: version } },
     }),
   }
-}
-
-/** A refit holds out too few samples for a comparison, and repeats what its first campaign did. */
-function inheritObjection(first: Observation['firstCampaign'], start: string): Problem | undefined {
-  const withheld = first && findCondition(first, 'Improved')
-  if (withheld?.reason !== 'WorseThanBase') return undefined
-  const message = `${start} it is a refit of ${first?.name}, whose ${withheld.message}`
-  return { reason: 'WorseThanBase', message, details: withheld.details }
 }
 
 export function judgeHeldOut(
