@@ -1,6 +1,6 @@
 // A good model is followed by campaigns that are far worse. Hub, operator, edge controller, training pods and their
 // record of trained samples are real; objects are in memory.
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -11,6 +11,7 @@ import { CLI_ENTRY } from '#cli/testing/entry.ts'
 import { generateRows, linearModel, noise, toCsv, train, writeJob } from '#cli/testing/job-folder.ts'
 import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { minimalRound } from '#crds/testing/manifests.ts'
+import { RETAINED_ROUNDS } from '#federation/coordinator/placement.ts'
 import { readCampaignFolder } from '#local/folder/campaign-folder.ts'
 import { federatedRounds } from '#operator/runtime/custom-resources.ts'
 import { createClock } from '#util/clock.ts'
@@ -34,13 +35,13 @@ const growTrees = (learningRate: number) => ({
 })
 const ZONES = { hierarchy: { type: 'Zones', zones: { nodeLabel: 'site' } } }
 
-async function start(stack: AsyncDisposableStack, good: object) {
+async function start(stack: AsyncDisposableStack, good: object, dataset: object = {}) {
   const root = await mkdtemp(join(tmpdir(), 'tributary-worse-'))
   stack.defer(() => rm(root, { recursive: true }))
   writeJob(join(root, 'job'), {
     model: linearModel(2, 1),
     modelSpec: { inputs: [{ columns: [{ name: 'p' }, { name: 'q' }] }], outputs: [{ column: 'label' }] },
-    dataset: { labelColumns: undefined },
+    dataset: { labelColumns: undefined, ...dataset },
     rounds: { good: { ...SHARED, ...good } },
     row,
     files: Object.fromEntries(
@@ -59,7 +60,13 @@ async function start(stack: AsyncDisposableStack, good: object) {
     userEnvironment: {},
   })
   stack.defer(() => campaign.stop())
-  return campaign
+  const replaceRows = async (next: typeof row): Promise<void> => {
+    for (const [at, node] of ['a', 'b'].entries()) {
+      await writeFile(join(root, 'next.csv'), toCsv(generateRows(next, at * ROWS, ROWS)))
+      await rename(join(root, 'next.csv'), join(root, `job/data/${node}/samples.csv`))
+    }
+  }
+  return { ...campaign, replaceRows }
 }
 
 it.each([
@@ -129,3 +136,38 @@ it("evaluates the base version with each node's own local parameters", { timeout
   await expect.poll(() => findStatus('slow')?.attention, { timeout: 90_000 }).toMatch(/^not published: loss/)
   expect(findStatus('slow')?.comparison?.base).toEqual(findStatus('good')?.comparison?.metrics)
 })
+
+it.each([
+  { name: 'at the hub', spec: {} },
+  { name: 'in a zone', spec: ZONES },
+])(
+  'judges each round by the published one when the rows change, $name',
+  { timeout: 300_000 },
+  async ({ spec }) => {
+    await using stack = new AsyncDisposableStack()
+    const continual = { ...train('MeanSquaredError', 0.3), ...spec, rounds: 1000, publish: 'EveryRound' }
+    const { caches, replaceRows } = await start(stack, continual, { reread: 'EachRound' })
+    const getStatus = () => caches.campaigns.list()[0]?.status
+    const getPublishedLoss = () => caches.models.list()[0]?.status?.versions?.[0]?.metrics?.['loss']
+    const wait = { timeout: 90_000 }
+    await expect.poll(getPublishedLoss, wait).toBeLessThan(0.001)
+
+    // The results on these rows still beat the baseline. The held-out rows are new, and right.
+    await replaceRows((index) => {
+      const next = row(index + 2 * ROWS)
+      return index % ROWS < 0.7 * ROWS ? { ...next, label: 0.6 * next.label } : next
+    })
+    await expect.poll(() => getStatus()?.attention, wait).toMatch(/^not published: loss/)
+    const { publishedRound = 0 } = getStatus() ?? {}
+    // So many rounds outlast the hub's records of the published one.
+    await expect.poll(() => getStatus()?.round, wait).toBeGreaterThan(publishedRound + RETAINED_ROUNDS + 2)
+    expect(getPublishedLoss()).toBeLessThan(0.001)
+
+    // No model reaches the old scores on these rows, but the published one is far worse on them than a new one.
+    await replaceRows((index) => ({
+      ...row(index),
+      label: 2 * noise(index) + noise(index, 1) + 0.3 * noise(index, 2),
+    }))
+    await expect.poll(getPublishedLoss, wait).toBeGreaterThan(0.001)
+  },
+)

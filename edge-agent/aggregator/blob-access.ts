@@ -29,7 +29,7 @@ export function assertCanRead(
 export function listPlanBlobs({ start, basis, merged }: TierPlan): Blob[] {
   const offers = [basis, merged].flatMap((offer) => [offer?.parameters, ...getDeltaBlobs(offer)])
   const base = [start?.parameters, start?.scoredBase?.parameters, ...getGraphBlobs(start?.scoredBase)]
-  return [...getGraphBlobs(start), ...base, ...offers].filter((blob) => blob !== undefined)
+  return [...getGraphBlobs(start), ...base, basis?.published, ...offers].filter((blob) => blob !== undefined)
 }
 
 /** Prefetches the newest delta, if any, instead of the full parameters. Most pods have the previous parameters. */

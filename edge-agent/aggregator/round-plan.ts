@@ -120,7 +120,7 @@ function selectRoster(
 
 function createAttempt(
   { round, attempt, deadlineSeconds }: RoundPlan,
-  { parameters, learningRate, population, deltas, bestRound, clippingNorm, sumLength }: RoundBasis,
+  { parameters, learningRate, population, deltas, bestRound, published, clippingNorm, sumLength }: RoundBasis,
   { nowMs, ...roster }: Roster & { nowMs: number },
 ): AttemptRecord {
   return {
@@ -131,6 +131,7 @@ function createAttempt(
     learningRate,
     population,
     ...(bestRound !== undefined && { bestRound }),
+    ...(published && { published }),
     ...(clippingNorm !== undefined && { clippingNorm }),
     ...(sumLength !== undefined && { sumLength }),
     openedMs: nowMs,

@@ -149,7 +149,7 @@ export class HubStages implements Stages {
   }
 
   attemptToOpen(campaign: Campaign, nowMs: number): AttemptRecord | undefined {
-    return attemptToOpen(campaign, nowMs)
+    return attemptToOpen(campaign, nowMs, this.#context.published(campaign))
   }
 
   async afterCommit(campaign: Campaign, round: Round): Promise<boolean> {

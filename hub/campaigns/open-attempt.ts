@@ -6,7 +6,9 @@ import { getNewestSumLength, pickSumLength } from '#federation/coordinator/campa
 import { chooseClippingNorm } from '#federation/coordinator/merging/influence.ts'
 import { recordLimits } from '#federation/coordinator/plan/trainer-limits.ts'
 import { parseSchedule } from '#federation/coordinator/plan/plan.ts'
-import { findBestRound } from '#federation/coordinator/summary/finished-rounds.ts'
+import { findScoredBase } from '#federation/coordinator/campaign/training-settings.ts'
+import type { Published } from '#federation/coordinator/merging/delta-base.ts'
+import { findBestRound, findFinishedRound } from '#federation/coordinator/summary/finished-rounds.ts'
 import type { AttemptRecord } from '#federation/coordinator/store/records.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 
@@ -18,6 +20,7 @@ type Basis = Pick<
   | 'population'
   | 'surveys'
   | 'bestRound'
+  | 'published'
   | 'firstOpenedMs'
   | 'clippingNorm'
   | 'sumLength'
@@ -27,11 +30,16 @@ type Basis = Pick<
 const NO_MODEL: Basis = { base: { digest: '', size: 0 }, state: {}, learningRate: 1, population: 1 }
 
 /** Returns undefined unless the plan asks for the next round or a newer attempt. */
-export function attemptToOpen(campaign: Campaign, openedMs: number): AttemptRecord | undefined {
+export function attemptToOpen(
+  campaign: Campaign,
+  openedMs: number,
+  published: Published,
+): AttemptRecord | undefined {
   const { plan, current, failure } = campaign
   const planned = plan.round
   if (!planned || plan.finished || failure) return undefined
-  const basis = current?.number === planned.round ? getAttemptBasis(campaign) : getNextBasis(campaign)
+  const basis =
+    current?.number === planned.round ? getAttemptBasis(campaign) : getNextBasis(campaign, published)
   if (!basis) return undefined
   const { round, attempt, participants, minimumUpdates, deadlineSeconds, enoughUpdates, probing } = planned
   const deadlineMs = openedMs + deadlineSeconds * 1000
@@ -51,7 +59,8 @@ export function attemptToOpen(campaign: Campaign, openedMs: number): AttemptReco
 
 function getAttemptBasis({ plan, current }: Campaign): Basis | undefined {
   if (!current || current.commit || (plan.round?.attempt ?? 0) <= current.attempt.attempt) return undefined
-  const { base, state, learningRate, population, surveys, bestRound, clippingNorm } = current.attempt
+  const { base, state, learningRate, population, surveys, bestRound, published, clippingNorm } =
+    current.attempt
   return {
     base,
     state,
@@ -60,16 +69,26 @@ function getAttemptBasis({ plan, current }: Campaign): Basis | undefined {
     firstOpenedMs: current.attempt.firstOpenedMs ?? current.attempt.openedMs,
     ...(surveys && { surveys }),
     ...(bestRound && { bestRound }),
+    ...(published && { published }),
     ...(clippingNorm !== undefined && { clippingNorm }),
     ...pickSumLength(current.attempt),
   }
 }
 
-function getNextBasis(campaign: Campaign): Basis | undefined {
+function getNextBasis(campaign: Campaign, version: Published): Basis | undefined {
   if (!getPlanType(campaign.plan).needsModel) return NO_MODEL
   const basis = getRoundBasis(campaign)
-  const best = basis && findBestRound(campaign)
-  return best ? { ...basis, bestRound: best.round } : basis
+  if (!basis) return undefined
+  const best = findBestRound(campaign)
+  const published = findPublishedParameters(campaign, version)
+  return { ...basis, ...(best && { bestRound: best.round }), ...(published && { published }) }
+}
+
+/** Each round hands them on, because many withheld rounds outlast the records of the published one. */
+function findPublishedParameters(campaign: Campaign, version: Published): Basis['published'] {
+  const { start, current } = campaign
+  if (!version || !start || !findScoredBase(campaign, start)) return undefined
+  return findFinishedRound(campaign, version.round)?.parameters ?? current?.attempt.published
 }
 
 function getRoundBasis({ plan, start, survey, current }: Campaign): Basis | undefined {

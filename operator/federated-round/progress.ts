@@ -13,8 +13,8 @@ import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.
 import { getOperatorType } from './campaign-types/index.ts'
 import { findNewerVersion } from '../runtime/newer-version.ts'
 import type { Observation } from './types.ts'
-import { findObjection, findRelapse, formatDecidingMetric, getDecidingValue } from './scores.ts'
-import { findRivalObjection } from './rival.ts'
+import { findObjection, formatDecidingMetric, getDecidingValue } from './scores.ts'
+import { findRelapse, findRivalObjection } from './rival.ts'
 
 /** Returns the last round that was merged and evaluated. */
 export function findLastDoneRound(observed: Observation): RoundState | undefined {
@@ -113,7 +113,7 @@ export function findWithheld(observed: Observation, done: RoundState): Problem |
   if (!publishes || isForced) return undefined
   return (
     findObjection(observed, result, baseVersion) ??
-    findRelapse(campaign.spec, result, hub.state) ??
+    findRelapse(observed, result, hub.state) ??
     findRivalObjection(observed, result, baseVersion)
   )
 }

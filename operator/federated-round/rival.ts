@@ -1,10 +1,25 @@
-// Compares a result with the version that it would replace, where the nodes have not scored that as they serve it. The
-// scores that the version was published with stand in. Pure.
+// Compares a result with the version that it would replace, if that is not the base version. Where the nodes have not
+// scored it as they serve it, the scores that it was published with stand in. Pure.
 import type { Problem } from '#crds/problems/problems.ts'
-import type { EvaluationSummary } from '#federation/wire/generated/tributary.ts'
+import type { CampaignState, EvaluationSummary } from '#federation/wire/generated/tributary.ts'
 import { findNewerVersion } from '../runtime/newer-version.ts'
 import { describeWorse, judgeHeldOut } from './scores.ts'
 import type { Observation } from './types.ts'
+
+/** With EveryRound, a round replaces an earlier one of its own campaign, which may be far better than the base version. */
+export function findRelapse(
+  { campaign, model }: Pick<Observation, 'campaign' | 'model'>,
+  { round, metrics, comparison }: EvaluationSummary,
+  { publishedRound, publishedVersion: version }: CampaignState,
+): Problem | undefined {
+  if (!comparison || publishedRound === 0) return undefined
+  const { published, nodes } = comparison
+  // Sites and container trainers do not evaluate the published round again.
+  const base = model?.lineage?.versions.find((each) => each.version === version)?.metrics ?? {}
+  const compared = published && 2 * published.nodes >= nodes ? published : { ...comparison, metrics, base }
+  const found = judgeHeldOut(campaign.spec, { comparison: compared })
+  return found && describeWorse(round, found, { name: `round ${publishedRound}`, version })
+}
 
 export function findRivalObjection(
   { campaign, model }: Pick<Observation, 'campaign' | 'model'>,

@@ -1,5 +1,4 @@
 // What the scores of a round decide: those of the evaluators, and the comparison with the base version. Pure.
-import { isDeepStrictEqual } from 'node:util'
 import { getMetricDirection } from '#crds/federated-round/metric-direction.ts'
 import { findWorseResult } from '#crds/federated-round/worse-result.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
@@ -8,7 +7,7 @@ import { hasClassWeights } from '#crds/federated-round/training.ts'
 import type { Problem } from '#crds/problems/problems.ts'
 import { roundValue } from '#crds/round-summary/rounding.ts'
 import { findWorsening, type Worsening } from '#federation/metrics/worsening.ts'
-import type { CampaignState, EvaluationSummary, Scores } from '#federation/wire/generated/tributary.ts'
+import type { EvaluationSummary, Scores } from '#federation/wire/generated/tributary.ts'
 import type { Observation } from './types.ts'
 
 /** Secure aggregation hides how many samples a node holds out. Assuming few widens the margins for noise. */
@@ -77,41 +76,17 @@ export function findObjection(
   return evaluated && describeWorse(round, evaluated, other, EVALUATORS)
 }
 
-/** With EveryRound, a round replaces an earlier one of its own campaign, which may be far better than the base version. */
-export function findRelapse(
-  spec: FederatedRoundSpec,
-  { round, comparison }: EvaluationSummary,
-  { history, best, publishedRound, publishedVersion }: CampaignState,
-): Problem | undefined {
-  const published = history.find((each) => each.round === publishedRound)
-  // The history is short, so after many withheld rounds the best one stands in.
-  const earlier = published ?? (best && best.round <= publishedRound ? best : undefined)
-  const before = earlier?.comparison
-  if (!earlier || !before || !comparison) return undefined
-  // The base version has the same scores only on the same samples. Other samples may just be harder, so the lenient
-  // rule for known samples then applies: the round must also be no better than the baseline.
-  const wasTrainedOn = comparison.wasTrainedOn || !isDeepStrictEqual(before.base, comparison.base)
-  const found = judgeHeldOut(spec, { comparison: { ...comparison, base: before.metrics, wasTrainedOn } })
-  return (
-    found &&
-    describeWorse(round, found, { name: `round ${earlier.round}`, version: published && publishedVersion })
-  )
-}
-
-/** @param other what the round was compared with; `version` is absent if that is unknown */
 export function describeWorse(
   round: number,
   found: Worsening,
-  { name, version }: { readonly name: string; readonly version: number | undefined },
+  { name, version }: { readonly name: string; readonly version: number },
   data = 'the held-out samples',
 ): Problem {
   const [value = 0, base = 0] = [found.value, found.base].map((score) => roundValue(score))
   return {
     reason: 'WorseThanBase',
     message: `round ${round} was not published, because its ${found.metric} on ${data} is ${value}, and that of ${name} is ${base}`,
-    ...(version !== undefined && {
-      details: { scores: { metric: found.metric, value, base, baseVersion: version } },
-    }),
+    details: { scores: { metric: found.metric, value, base, baseVersion: version } },
   }
 }
 

@@ -72,8 +72,8 @@ async function admit(
     const target = blobFile(join(paths.campaigns, uid, 'blobs'), blob)
     if ((await getFileSize(target)) !== blob.size) await copyFile(blobFile(dir, blob), target)
   }
-  // The site has not compiled or approved what `base` names.
-  const value = { ...work.value, graphs: toCompiledGraphs(own), base: undefined }
+  // The site has not compiled or approved what `base` and `published` name.
+  const value = { ...work.value, graphs: toCompiledGraphs(own), base: undefined, published: undefined }
   return {
     ...work,
     value: { ...value, training: training && restrictChecks(training, proposal) },

@@ -1,5 +1,6 @@
-// Evaluates the base version on the same samples as a round's model, for pods and simulations alike. The base version
-// is evaluated again only when the samples have changed.
+// Evaluates the base version and the published round on the same samples as a round's model, for pods and simulations
+// alike. They are evaluated again only when the samples have changed.
+import { basename } from 'node:path'
 import { COMPARED_METRICS } from '#federation/metrics/worsening.ts'
 import type { InitialEvaluation, NodeComparison, ScoredBase } from '#federation/wire/generated/tributary.ts'
 import { listGraphBlobs } from '#federation/wire/graphs.ts'
@@ -15,7 +16,8 @@ import { LocalArchive } from './local-archive.ts'
 export interface ComparisonRequest {
   readonly trainer: Pick<Trainer<ModelFiles>, 'evaluate'>
   readonly base: ScoredBase
-  /** Returns the path of a blob of `base`. */
+  readonly published: BlobReference | undefined
+  /** Returns the path of `published`, or of a blob of `base`. */
   readonly fetch: (blob: BlobReference) => Promise<string>
   /** The round's own evaluation. */
   readonly job: EvaluateJob<ModelFiles>
@@ -25,7 +27,9 @@ export interface ComparisonRequest {
 
 export class BaseComparison {
   readonly #archive: LocalArchive | undefined
-  #known: { readonly digest: string | undefined; readonly base: InitialEvaluation } | undefined
+  /** Scores on the samples with this digest. Those of rounds are listed by the name of their parameters' file. */
+  #known: { digest?: string | undefined; base?: InitialEvaluation; rounds?: Map<string, InitialEvaluation> } =
+    {}
 
   /** @param historyDir see ThreadSettings */
   constructor(historyDir?: string) {
@@ -37,29 +41,50 @@ export class BaseComparison {
     const { trainer, evaluated, signal } = request
     if (evaluated.samples === 0) return undefined
     const job = toComparisonJob(request.job)
-    const state = await this.#recallState(request)
     const { isRemovable = false, isLarge = false } = evaluated.overlap ?? {}
     const needsOwn = isRemovable || evaluated.hasWeightedLoss === true || PERSONAL_MODEL in request.job.state
     const result = needsOwn ? await trainer.evaluate(job, signal) : evaluated
-    if (!this.#known || this.#known.digest !== result.heldOutDigest) {
-      const base = await trainer.evaluate({ ...job, ...(await locateBase(request)), state }, signal)
-      this.#known = { digest: base.heldOutDigest, base: pickScores(base) }
-    }
-    if (this.#known.digest !== result.heldOutDigest) return undefined
+    const earlier = await this.#scoreEarlier({ ...request, job }, result)
+    if (!earlier) return undefined
     return {
-      base: { ...this.#known.base, ...(isLarge && !isRemovable && { wasTrainedOn: true }) },
+      ...earlier,
+      base: { ...earlier.base, ...(isLarge && !isRemovable && { wasTrainedOn: true }) },
       ...(needsOwn && { result: pickScores(result) }),
     }
   }
 
-  /** Without the archive, the base version is evaluated as its file is. */
-  async #recallState({ job, base }: ComparisonRequest): Promise<EvaluateJob['state']> {
+  async #scoreEarlier(
+    request: ComparisonRequest,
+    result: EvaluateJobResult,
+  ): Promise<{ base: InitialEvaluation; published?: InitialEvaluation } | undefined> {
+    const { trainer, published, job, signal } = request
+    const [baseState = {}, publishedState = {}] = await this.#recallStates(request)
+    const digest = result.heldOutDigest
+    const score = async (model: Partial<typeof job>): Promise<InitialEvaluation | undefined> => {
+      const scored = await trainer.evaluate({ ...job, ...model }, signal)
+      return scored.heldOutDigest === digest ? pickScores(scored) : undefined
+    }
+    const known = this.#known.digest === digest ? this.#known : {}
+    const base = known.base ?? (await score({ ...(await locateBase(request)), state: baseState }))
+    if (!base) return undefined
+    const name = published ? digestHex(published.digest) : ''
+    const earlier =
+      published &&
+      (known.rounds?.get(name) ??
+        (await score({ parameters: await request.fetch(published), state: publishedState })))
+    // This round may be the published one of the next.
+    const rounds = new Map([[basename(job.parameters), pickScores(result)]])
+    this.#known = { digest, base, rounds: earlier ? rounds.set(name, earlier) : rounds }
+    return { base, ...(earlier && { published: earlier }) }
+  }
+
+  /** Returns the states of the base version and the published round. Without the archive, each is evaluated as its file is. */
+  async #recallStates({ job, base, published }: ComparisonRequest): Promise<EvaluateJob['state'][]> {
     const local = job.state[LOCAL_PARAMETERS]
-    if (local === undefined || !base.parameters) return {}
-    const own = await this.#archive
-      ?.exchange(local, job.parameters, digestHex(base.parameters.digest))
-      .catch(() => undefined)
-    return own === undefined ? {} : { [LOCAL_PARAMETERS]: own }
+    if (local === undefined || !base.parameters) return []
+    const names = [base.parameters, ...(published ? [published] : [])].map(({ digest }) => digestHex(digest))
+    const files = (await this.#archive?.exchange(local, job.parameters, names).catch(() => undefined)) ?? []
+    return files.map((own) => (own === undefined ? {} : { [LOCAL_PARAMETERS]: own }))
   }
 }
 

@@ -223,17 +223,19 @@ async function evaluate(
 /** Rejects only on abort. */
 async function compareWithBase(
   context: WorkContext,
-  { base }: EvaluateAssignment,
+  { base, published }: EvaluateAssignment,
   request: Pick<ComparisonRequest, 'job' | 'evaluated' | 'signal'>,
 ): Promise<Pick<EvaluationResult, 'comparison'>> {
   if (!base || !context.comparison) return {}
   const { trainer, log } = context
-  // Of the blobs of earlier assignments, only keptParameters stay in their folder.
-  const blobFolder = base.graphs ? join(dirname(context.blobFolder), 'base') : context.blobFolder
-  const fetch: ComparisonRequest['fetch'] = async (blob) =>
-    await fetchBlob({ ...context, blobFolder }, blob, request.signal)
+  // Of the blobs of earlier assignments, only keptParameters and `published` stay in their folder.
+  const baseFolder = base.graphs ? join(dirname(context.blobFolder), 'base') : context.blobFolder
+  const fetch: ComparisonRequest['fetch'] = async (blob) => {
+    const blobFolder = blob === published ? context.blobFolder : baseFolder
+    return await fetchBlob({ ...context, blobFolder }, blob, request.signal)
+  }
   try {
-    return { comparison: await context.comparison.compare({ ...request, trainer, base, fetch }) }
+    return { comparison: await context.comparison.compare({ ...request, trainer, base, published, fetch }) }
   } catch (error) {
     request.signal.throwIfAborted()
     log.warn({ error: describeDataFreeError(error) }, 'failed to compare with the base version')

@@ -6,10 +6,9 @@ import { basename, join } from 'node:path'
 import { fsyncPath } from '#util/files/durable.ts'
 import { getFileSize, listDirectory, makeDirectory, temporaryPath } from '#util/files/records.ts'
 
-/** The node does not learn which round was published, so it keeps many. It always keeps the base and the newest. */
+/** The node does not learn which round is published last, so it keeps many. It always keeps those in use. */
 const MAX_FILES = 200
 const MAX_BYTES = 64 * 1024 * 1024
-const MIN_FILES = 2
 
 export class LocalArchive {
   readonly #dir: string
@@ -20,25 +19,30 @@ export class LocalArchive {
   }
 
   /**
-   * Stores `local`, and returns the file that belongs to the base version, if there is one.
+   * Stores `local`, and returns the file that belongs to each of the earlier parameters, if there is one.
    * @param global the path of a blob, which is named after its digest
-   * @param base the digest of the base version's parameters, in hexadecimal
+   * @param earlier digests of global parameters, in hexadecimal
    */
-  async exchange(local: string, global: string, base: string): Promise<string | undefined> {
+  async exchange(local: string, global: string, earlier: readonly string[]): Promise<(string | undefined)[]> {
     const path = join(this.#dir, basename(global))
-    const ofBase = join(this.#dir, base)
+    const wanted = earlier.map((name) => join(this.#dir, name))
     const { size, mtime } = await stat(local)
     await makeDirectory(this.#dir)
     const temporary = temporaryPath(path)
     await copyFile(local, temporary)
     await fsyncPath(temporary)
     await rename(temporary, path)
-    // Another size means that the campaign keeps other parameters local.
-    const isKnown = (await getFileSize(ofBase)) === size
-    // The base version's file must also outlast the rounds that later campaigns add.
-    if (isKnown) await utimes(ofBase, mtime, mtime)
-    await this.#prune([path, ofBase], Math.min(MAX_FILES, Math.floor(MAX_BYTES / size)) - MIN_FILES)
-    return isKnown ? ofBase : undefined
+    const needed = [path, ...wanted]
+    await this.#prune(needed, Math.min(MAX_FILES, Math.floor(MAX_BYTES / size)) - needed.length)
+    return await Promise.all(
+      wanted.map(async (file) => {
+        // Another size means that the campaign keeps other parameters local.
+        if ((await getFileSize(file)) !== size) return undefined
+        // A version's file must also outlast the rounds that later campaigns add.
+        await utimes(file, mtime, mtime)
+        return file
+      }),
+    )
   }
 
   async #prune(needed: readonly string[], spare: number): Promise<void> {

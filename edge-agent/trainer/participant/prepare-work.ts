@@ -62,7 +62,7 @@ export async function prepare(
     ...fetched,
     path,
     ...(serverControl ? [serverControl] : []),
-    ...(kept ? [blobFile(blobFolder, kept)] : []),
+    ...[kept, assignment.published].flatMap((blob) => (blob ? blobFile(blobFolder, blob) : [])),
   ])
   const { round } = assignment
   return {

@@ -99,7 +99,7 @@ function discloseEvaluation(
   // Whether the samples have changed depends on the data and has no noise. Whether they can change is a setting.
   const heldOutChanged = protection.guarantee ? result.isReread : result.heldOutChanged
   const only = protection.guarantee?.metric.name
-  const { base, result: compared } = { ...(!protection.guarantee && result.comparison) }
+  const { base, result: compared, published } = { ...(!protection.guarantee && result.comparison) }
   return {
     round,
     parametersDigest,
@@ -108,6 +108,7 @@ function discloseEvaluation(
       comparison: {
         base: { ...discloseMeans(base), wasTrainedOn: base.wasTrainedOn },
         result: compared && discloseMeans(compared),
+        published: published && discloseMeans(published),
       },
     }),
     ...(noisedMetric && { samples: 1, noisedMetric: { sum: noisedMetric.sum, count: noisedMetric.count } }),

@@ -1,5 +1,5 @@
-// Pools the participants' evaluations of a round's model and of the base version. A node counts for both models or for
-// neither, and only if it evaluated both on the same samples.
+// Pools the participants' evaluations of a round's model and of the base version, and likewise of the published round.
+// A node counts for both models or for neither, and only if it evaluated both on the same samples.
 import { getPlanType } from '#federation/campaign-types.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
@@ -20,15 +20,25 @@ interface Pair {
   readonly base: InitialEvaluation
 }
 
+type Found = Pair | LeftOutReason
+type PairFinder = (record: EvaluationRecord, stored: NodeStatistics) => Found | Promise<Found>
+
 /** The caller must hold the campaign's lock. */
 export async function compareWithBase(campaign: Campaign, round: Round): Promise<Comparison | undefined> {
   const { plan } = campaign
   if (!getPlanType(plan).publishes || getGuarantee(plan)) return undefined
-  const { comparison: whole, losses } = await poolPairs(campaign, round, [])
+  const comparison = await compare(campaign, round, async (...node) => await findPair(campaign, ...node))
+  return round.attempt.published
+    ? { ...comparison, published: await compare(campaign, round, findPublishedPair) }
+    : comparison
+}
+
+async function compare(campaign: Campaign, round: Round, find: PairFinder): Promise<Comparison> {
+  const { comparison: whole, losses } = await poolPairs(campaign, round, find, [])
   const ofBase = listExtremeNodes(losses, 'base')
   const ofResult = listExtremeNodes(losses, 'result').filter((node) => !ofBase.includes(node))
   const without = async (nodes: string[]): Promise<Comparison> =>
-    nodes.length === 0 ? whole : (await poolPairs(campaign, round, nodes)).comparison
+    nodes.length === 0 ? whole : (await poolPairs(campaign, round, find, nodes)).comparison
   const trimmed = await without([...ofBase, ...ofResult])
   // An untrained base version hardly reacts to an error code. If a trained one copes with a node, so must the result.
   return ofResult.length > 0 && beatsBaseline(trimmed.base, trimmed.baseline)
@@ -36,7 +46,7 @@ export async function compareWithBase(campaign: Campaign, round: Round): Promise
     : trimmed
 }
 
-async function poolPairs(campaign: Campaign, round: Round, extreme: readonly string[]) {
+async function poolPairs(campaign: Campaign, round: Round, find: PairFinder, extreme: readonly string[]) {
   const { plan } = campaign
   const isExtreme = new Set(extreme)
   const losses: NodeLosses[] = []
@@ -44,7 +54,7 @@ async function poolPairs(campaign: Campaign, round: Round, extreme: readonly str
   const flattering = new PairPool(plan, true)
   const leftOut: Partial<Record<LeftOutReason, number>> = {}
   await forEachStored(listEvaluations(round), async (record, stored) => {
-    const pair = isExtreme.has(record.participant) ? 'ExtremeLoss' : await findPair(campaign, record, stored)
+    const pair = isExtreme.has(record.participant) ? 'ExtremeLoss' : await find(record, stored)
     if (typeof pair === 'string') leftOut[pair] = (leftOut[pair] ?? 0) + 1
     else {
       losses.push({
@@ -68,7 +78,7 @@ async function findPair(
   campaign: Campaign,
   record: EvaluationRecord,
   stored: NodeStatistics,
-): Promise<Pair | LeftOutReason> {
+): Promise<Found> {
   const { samples, metrics, heldOutChanged } = record
   const { comparison, statistics } = stored
   const result = comparison?.result ?? { samples, metrics, statistics }
@@ -76,6 +86,14 @@ async function findPair(
   if (samples === 0) return 'NoSamples'
   if (!base?.samples) return 'NoBaseScore'
   return base.samples !== result.samples || (heldOutChanged && !comparison) ? 'DataChanged' : { result, base }
+}
+
+/** The published round descends from the base version, so it may know the same samples by heart. */
+function findPublishedPair(record: EvaluationRecord, { comparison, statistics }: NodeStatistics): Found {
+  const { samples, metrics } = record
+  const { base, published, result = { samples, metrics, statistics } } = comparison ?? {}
+  if (!published?.samples || published.samples !== result.samples) return 'NoBaseScore'
+  return { result, base: { ...published, wasTrainedOn: base?.wasTrainedOn } }
 }
 
 /** Sites, container trainers and older pods evaluate the base version once. That must outlast the round's files. */

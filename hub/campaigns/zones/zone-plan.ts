@@ -96,7 +96,7 @@ function toCampaignStart({ tensors, localRanges, graphs, scoredBase, ...start }:
 
 function buildRoundBasis(campaign: Campaign, round: Round, members: ReadonlySet<string>): RoundBasis {
   const { counted: updates, rounds } = campaign
-  const { base, learningRate, population, bestRound, clippingNorm } = round.attempt
+  const { base, learningRate, population, bestRound, published, clippingNorm } = round.attempt
   const counted = [...updates.get(round.number).keys()].filter((node) => members.has(node)).sort()
   // Include only nodes that are connected to the hub. Other nodes report failures directly to the controller.
   const atHub = [...round.failedInTraining()].filter(
@@ -113,6 +113,7 @@ function buildRoundBasis(campaign: Campaign, round: Round, members: ReadonlySet<
     counted,
     failed,
     bestRound,
+    published,
     clippingNorm,
     ...pickSumLength(round.attempt),
     ...(hasEnough(round) && cutsOff(round) && { hasEnough: true }),

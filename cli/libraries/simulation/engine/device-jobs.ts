@@ -96,7 +96,15 @@ async function runGraphs(
     const job = { kind, ...parts, ...settings, ...ofRole }
     const evaluated = await pool.evaluate(job, signal)
     const fetch = ({ digest }: Blob) => Promise.resolve(blobs.path(digest))
-    const request = value.base && { trainer: pool, base: value.base, fetch, job, evaluated, signal }
+    const request = value.base && {
+      trainer: pool,
+      base: value.base,
+      published: value.published,
+      fetch,
+      job,
+      evaluated,
+      signal,
+    }
     // As on a pod, a failure of the comparison does not fail the evaluation.
     const compared = request && (await comparison.compare(request).catch(() => undefined))
     const result = { ...evaluated, initial: unsent.initial, comparison: compared }

@@ -77,10 +77,14 @@ export async function openHub(parts: HubParts): Promise<SimulatedHub> {
   }
   const shared = { spares, clock, logger, metrics: hubMetrics(new Registry(), () => new Map()) }
   const gate = new Latch()
-  const versions = { baseVersion: () => version, published: () => undefined }
+  let published: Publication | undefined
+  // Only a cluster's deltas need the version's digest.
+  const versions = {
+    baseVersion: () => version,
+    published: () => published && { round: published.round, digest: '' },
+  }
   const tools = { blobs, compiler, kernels, createNoiseKey, cryptography: parts.cryptography }
   const root = new HubStages({ ...shared, ...tools, onMerge, ...versions })
-  let published: Publication | undefined
   const describeRound = (round: number): Publication => {
     const campaign = campaigns.get(uid)
     if (!campaign) throw new Error('unreachable: a finished round without a campaign')

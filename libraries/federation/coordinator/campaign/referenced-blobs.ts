@@ -55,7 +55,7 @@ function getFinalBlobs({ start, rounds }: Facts): Blob[] {
 
 function getParameterBlobs({ attempt, result }: Round): Blob[] {
   const deltas = [...(attempt.deltas ?? []), ...(result?.deltas ?? [])]
-  return [attempt.base, result?.parameters, ...deltas.map(({ blob }) => blob)]
+  return [attempt.base, attempt.published, result?.parameters, ...deltas.map(({ blob }) => blob)]
 }
 
 function getStateBlobs({ attempt, result }: Round): Blob[] {

@@ -29,6 +29,7 @@ export function describeTraining(
     transfer: campaign.plan.training.transfer,
     deltas: round.attempt.deltas ?? campaign.rounds.get(round.number - 1)?.result?.deltas ?? [],
     bestRound: round.attempt.bestRound,
+    published: round.attempt.published,
     ...(hasEarlierUpdate(campaign, round, node) && { hasContributed: true }),
     ...getKeptParameters(campaign, start),
     ...pickSumLength(round.attempt),

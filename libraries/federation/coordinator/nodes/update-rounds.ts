@@ -112,6 +112,7 @@ function assignEvaluation(campaign: Campaign, round: Round, start: StartRecord):
     deltas: round.result?.deltas ?? [],
     ranges: round.result?.ranges,
     base: findScoredBase(campaign, start),
+    published: round.attempt.published,
     ...getKeptParameters(campaign, start),
   }
   return { kind: { $case: 'evaluate', value } }

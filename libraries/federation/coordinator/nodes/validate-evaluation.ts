@@ -36,10 +36,9 @@ export function sanitizeForm(form: FormEvaluation): FormEvaluation {
 
 /** An invalid comparison must not cost the node its evaluation either. The round counts the node as left out. */
 export function sanitizeComparison(comparison: NodeComparison | undefined): NodeComparison | undefined {
-  const { base, result } = comparison ?? {}
-  return base && (validateEvaluation(base) ?? (result && validateEvaluation(result))) === undefined
-    ? comparison
-    : undefined
+  const { base, result, published } = comparison ?? {}
+  const isValid = [base, result, published].every((each) => !each || validateEvaluation(each) === undefined)
+  return base && isValid ? comparison : undefined
 }
 
 function validateForm({ digest, float32, quantized, activations }: FormEvaluation): string | undefined {

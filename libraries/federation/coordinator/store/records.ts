@@ -168,6 +168,8 @@ export const AttemptRecord = z.object({
   population: z.number(),
   /** The campaign's best round when this round opened. */
   bestRound: z.number().optional(),
+  /** The parameters of the campaign's newest published round when this round opened. Nodes compare this round with it. */
+  published: BlobRecord.optional(),
   /** Only with a container trainer: the planned rounds, and the attempt's total time without pauses. */
   limits: z.object({ rounds: z.number(), deadlineSeconds: z.number() }).optional(),
 })

@@ -70,7 +70,7 @@ const SummaryRecord = z.object({
   /** An encoded EvaluationDetails message. */
   details: z.base64().optional(),
   scores: ScoresRecord.optional(),
-  comparison: ComparisonRecord.optional(),
+  comparison: ComparisonRecord.extend({ published: ComparisonRecord.optional() }).optional(),
 })
 export type SummaryRecord = z.infer<typeof SummaryRecord>
 

@@ -290,7 +290,11 @@ export interface NodeComparison {
     | InitialEvaluation
     | undefined;
   /** absent: the enclosing evaluation */
-  result?: InitialEvaluation | undefined;
+  result?:
+    | InitialEvaluation
+    | undefined;
+  /** of EvaluateAssignment.published */
+  published?: InitialEvaluation | undefined;
 }
 
 /** A node's evaluation of the round's quantized form. */
@@ -610,7 +614,11 @@ export interface TrainAssignment {
     | boolean
     | undefined;
   /** only if the round sums integers: the number of int32 words in the update */
-  sumLength?: number | undefined;
+  sumLength?:
+    | number
+    | undefined;
+  /** see EvaluateAssignment; the node retains these parameters if it has them */
+  published?: Blob | undefined;
 }
 
 export interface EvaluateAssignment {
@@ -633,7 +641,11 @@ export interface EvaluateAssignment {
     | ActivationRanges
     | undefined;
   /** asks for EvaluationResult.comparison. Sites and pods of 0.6.0 ignore it */
-  base?: ScoredBase | undefined;
+  base?:
+    | ScoredBase
+    | undefined;
+  /** parameters of the published round that this one would replace; compared like `base` */
+  published?: Blob | undefined;
 }
 
 /** The version that a campaign started from. */
@@ -1067,7 +1079,11 @@ export interface RoundBasis {
     | number
     | undefined;
   /** see TrainAssignment */
-  sumLength?: number | undefined;
+  sumLength?:
+    | number
+    | undefined;
+  /** see EvaluateAssignment */
+  published?: Blob | undefined;
 }
 
 export interface MergedRound {
@@ -2909,6 +2925,8 @@ export interface Comparison {
   balancedSamples: number;
   /** number of the other nodes that evaluated the round, by reason */
   leftOut: { [key: string]: number };
+  /** with the published round in place of the base version; see EvaluateAssignment */
+  published?: Comparison | undefined;
 }
 
 export interface Comparison_MetricsEntry {
@@ -4369,7 +4387,7 @@ export const EvaluationResult_MetricsEntry: MessageFns<EvaluationResult_MetricsE
 };
 
 function createBaseNodeComparison(): NodeComparison {
-  return { base: undefined, result: undefined };
+  return { base: undefined, result: undefined, published: undefined };
 }
 
 export const NodeComparison: MessageFns<NodeComparison> = {
@@ -4379,6 +4397,9 @@ export const NodeComparison: MessageFns<NodeComparison> = {
     }
     if (message.result !== undefined) {
       InitialEvaluation.encode(message.result, writer.uint32(18).fork()).join();
+    }
+    if (message.published !== undefined) {
+      InitialEvaluation.encode(message.published, writer.uint32(26).fork()).join();
     }
     return writer;
   },
@@ -4412,6 +4433,14 @@ export const NodeComparison: MessageFns<NodeComparison> = {
             message.result = InitialEvaluation.decode(reader, reader.uint32());
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.published = InitialEvaluation.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4434,6 +4463,9 @@ export const NodeComparison: MessageFns<NodeComparison> = {
       : undefined;
     message.result = (object.result !== undefined && object.result !== null)
       ? InitialEvaluation.fromPartial(object.result)
+      : undefined;
+    message.published = (object.published !== undefined && object.published !== null)
+      ? InitialEvaluation.fromPartial(object.published)
       : undefined;
     return message;
   },
@@ -7194,6 +7226,7 @@ function createBaseTrainAssignment(): TrainAssignment {
     bestRound: undefined,
     hasContributed: undefined,
     sumLength: undefined,
+    published: undefined,
   };
 }
 
@@ -7237,6 +7270,9 @@ export const TrainAssignment: MessageFns<TrainAssignment> = {
     }
     if (message.sumLength !== undefined) {
       writer.uint32(104).uint32(message.sumLength);
+    }
+    if (message.published !== undefined) {
+      Blob.encode(message.published, writer.uint32(114).fork()).join();
     }
     return writer;
   },
@@ -7358,6 +7394,14 @@ export const TrainAssignment: MessageFns<TrainAssignment> = {
             message.sumLength = reader.uint32();
             continue;
           }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.published = Blob.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7396,6 +7440,9 @@ export const TrainAssignment: MessageFns<TrainAssignment> = {
     message.bestRound = object.bestRound ?? undefined;
     message.hasContributed = object.hasContributed ?? undefined;
     message.sumLength = object.sumLength ?? undefined;
+    message.published = (object.published !== undefined && object.published !== null)
+      ? Blob.fromPartial(object.published)
+      : undefined;
     return message;
   },
 };
@@ -7411,6 +7458,7 @@ function createBaseEvaluateAssignment(): EvaluateAssignment {
     keptParameters: undefined,
     ranges: undefined,
     base: undefined,
+    published: undefined,
   };
 }
 
@@ -7442,6 +7490,9 @@ export const EvaluateAssignment: MessageFns<EvaluateAssignment> = {
     }
     if (message.base !== undefined) {
       ScoredBase.encode(message.base, writer.uint32(74).fork()).join();
+    }
+    if (message.published !== undefined) {
+      Blob.encode(message.published, writer.uint32(82).fork()).join();
     }
     return writer;
   },
@@ -7531,6 +7582,14 @@ export const EvaluateAssignment: MessageFns<EvaluateAssignment> = {
             message.base = ScoredBase.decode(reader, reader.uint32());
             continue;
           }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.published = Blob.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7566,6 +7625,9 @@ export const EvaluateAssignment: MessageFns<EvaluateAssignment> = {
       : undefined;
     message.base = (object.base !== undefined && object.base !== null)
       ? ScoredBase.fromPartial(object.base)
+      : undefined;
+    message.published = (object.published !== undefined && object.published !== null)
+      ? Blob.fromPartial(object.published)
       : undefined;
     return message;
   },
@@ -10986,6 +11048,7 @@ function createBaseRoundBasis(): RoundBasis {
     hasEnough: undefined,
     clippingNorm: undefined,
     sumLength: undefined,
+    published: undefined,
   };
 }
 
@@ -11023,6 +11086,9 @@ export const RoundBasis: MessageFns<RoundBasis> = {
     }
     if (message.sumLength !== undefined) {
       writer.uint32(88).uint32(message.sumLength);
+    }
+    if (message.published !== undefined) {
+      Blob.encode(message.published, writer.uint32(98).fork()).join();
     }
     return writer;
   },
@@ -11128,6 +11194,14 @@ export const RoundBasis: MessageFns<RoundBasis> = {
             message.sumLength = reader.uint32();
             continue;
           }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.published = Blob.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -11158,6 +11232,9 @@ export const RoundBasis: MessageFns<RoundBasis> = {
     message.hasEnough = object.hasEnough ?? undefined;
     message.clippingNorm = object.clippingNorm ?? undefined;
     message.sumLength = object.sumLength ?? undefined;
+    message.published = (object.published !== undefined && object.published !== null)
+      ? Blob.fromPartial(object.published)
+      : undefined;
     return message;
   },
 };
@@ -25054,6 +25131,7 @@ function createBaseComparison(): Comparison {
     wasTrainedOn: false,
     balancedSamples: 0,
     leftOut: {},
+    published: undefined,
   };
 }
 
@@ -25083,6 +25161,9 @@ export const Comparison: MessageFns<Comparison> = {
     globalThis.Object.entries(message.leftOut).forEach(([key, value]: [string, number]) => {
       Comparison_LeftOutEntry.encode({ key: key as any, value }, writer.uint32(66).fork()).join();
     });
+    if (message.published !== undefined) {
+      Comparison.encode(message.published, writer.uint32(74).fork()).join();
+    }
     return writer;
   },
 
@@ -25175,6 +25256,14 @@ export const Comparison: MessageFns<Comparison> = {
             }
             continue;
           }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.published = Comparison.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -25232,6 +25321,9 @@ export const Comparison: MessageFns<Comparison> = {
       },
       {},
     );
+    message.published = (object.published !== undefined && object.published !== null)
+      ? Comparison.fromPartial(object.published)
+      : undefined;
     return message;
   },
 };
