@@ -42,6 +42,20 @@ describe('what a pod discloses', () => {
     ).toStrictEqual({ round: 1, parametersDigest: 'd', samples, metrics, device })
   })
 
+  it('has only means in a comparison under masks, and no comparison under a guarantee', () => {
+    const comparison = { base: RESULT, result: RESULT, published: RESULT }
+    const send = (protection: Protection) =>
+      discloseMessage({ kind: { $case: 'evaluation', value: { ...RESULT, comparison } } }, protection)?.kind
+        ?.value
+    const means = { samples: 1, metrics: { accuracy: 0.902, loss: 1230 } }
+    expect((send(MASKS) as EvaluationResult).comparison).toEqual({
+      base: means,
+      result: means,
+      published: means,
+    })
+    expect(send({ guarantee: ROWS })).not.toHaveProperty('comparison')
+  })
+
   it.each([MASKS, { guarantee: NODES }])(
     "has a trainer's warnings, but no metrics of its training (%#)",
     (protection) => {
