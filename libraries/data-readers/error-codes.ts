@@ -59,8 +59,9 @@ export const isWithin = (value: number, range: Range | undefined): boolean =>
 export function findLabelCodes({ labels, rows }: Pick<Dataset, 'labels' | 'rows'>): Set<number> {
   const outputs = labels.length / rows
   const coded = new Set<number>()
+  const values = labels.slice(0, rows)
   for (let output = 0; output < outputs; output++) {
-    const values = outputs === 1 ? labels : labels.filter((_, at) => at % outputs === output)
+    for (let sample = 0; sample < rows; sample++) values[sample] = labels[sample * outputs + output] as number
     const far = listFarValues(values)
     const codes = new Set([...far, ...listUsualCodes(values, far)])
     if (codes.size > 0)
