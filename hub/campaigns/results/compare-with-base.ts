@@ -20,25 +20,25 @@ interface Pair {
   readonly base: InitialEvaluation
 }
 
-type Found = Pair | LeftOutReason
-type PairFinder = (record: EvaluationRecord, stored: NodeStatistics) => Found | Promise<Found>
+/** What a round's model is compared with. */
+type Other = 'base' | 'published'
 
 /** The caller must hold the campaign's lock. */
 export async function compareWithBase(campaign: Campaign, round: Round): Promise<Comparison | undefined> {
   const { plan } = campaign
   if (!getPlanType(plan).publishes || getGuarantee(plan)) return undefined
-  const comparison = await compare(campaign, round, async (...node) => await findPair(campaign, ...node))
+  const comparison = await compare(campaign, round, 'base')
   return round.attempt.published
-    ? { ...comparison, published: await compare(campaign, round, findPublishedPair) }
+    ? { ...comparison, published: await compare(campaign, round, 'published') }
     : comparison
 }
 
-async function compare(campaign: Campaign, round: Round, find: PairFinder): Promise<Comparison> {
-  const { comparison: whole, losses } = await poolPairs(campaign, round, find, [])
+async function compare(campaign: Campaign, round: Round, against: Other): Promise<Comparison> {
+  const { comparison: whole, losses } = await poolPairs(campaign, round, against, [])
   const ofBase = listExtremeNodes(losses, 'base')
   const ofResult = listExtremeNodes(losses, 'result').filter((node) => !ofBase.includes(node))
   const without = async (nodes: string[]): Promise<Comparison> =>
-    nodes.length === 0 ? whole : (await poolPairs(campaign, round, find, nodes)).comparison
+    nodes.length === 0 ? whole : (await poolPairs(campaign, round, against, nodes)).comparison
   const trimmed = await without([...ofBase, ...ofResult])
   // An untrained base version hardly reacts to an error code. If a trained one copes with a node, so must the result.
   return ofResult.length > 0 && beatsBaseline(trimmed.base, trimmed.baseline)
@@ -46,7 +46,7 @@ async function compare(campaign: Campaign, round: Round, find: PairFinder): Prom
     : trimmed
 }
 
-async function poolPairs(campaign: Campaign, round: Round, find: PairFinder, extreme: readonly string[]) {
+async function poolPairs(campaign: Campaign, round: Round, against: Other, extreme: readonly string[]) {
   const { plan } = campaign
   const isExtreme = new Set(extreme)
   const losses: NodeLosses[] = []
@@ -54,7 +54,9 @@ async function poolPairs(campaign: Campaign, round: Round, find: PairFinder, ext
   const flattering = new PairPool(plan, true)
   const leftOut: Partial<Record<LeftOutReason, number>> = {}
   await forEachStored(listEvaluations(round), async (record, stored) => {
-    const pair = isExtreme.has(record.participant) ? 'ExtremeLoss' : await find(record, stored)
+    const pair = isExtreme.has(record.participant)
+      ? 'ExtremeLoss'
+      : await findPair(campaign, record, stored, against)
     if (typeof pair === 'string') leftOut[pair] = (leftOut[pair] ?? 0) + 1
     else {
       losses.push({
@@ -78,22 +80,19 @@ async function findPair(
   campaign: Campaign,
   record: EvaluationRecord,
   stored: NodeStatistics,
-): Promise<Found> {
+  against: Other,
+): Promise<Pair | LeftOutReason> {
   const { samples, metrics, heldOutChanged } = record
   const { comparison, statistics } = stored
   const result = comparison?.result ?? { samples, metrics, statistics }
-  const base = comparison?.base ?? (await recallInitial(campaign, record, stored))
+  // The published round descends from the base version, so it may know the same samples by heart.
+  const base =
+    against === 'published'
+      ? comparison?.published && { ...comparison.published, wasTrainedOn: comparison.base?.wasTrainedOn }
+      : (comparison?.base ?? (await recallInitial(campaign, record, stored)))
   if (samples === 0) return 'NoSamples'
   if (!base?.samples) return 'NoBaseScore'
   return base.samples !== result.samples || (heldOutChanged && !comparison) ? 'DataChanged' : { result, base }
-}
-
-/** The published round descends from the base version, so it may know the same samples by heart. */
-function findPublishedPair(record: EvaluationRecord, { comparison, statistics }: NodeStatistics): Found {
-  const { samples, metrics } = record
-  const { base, published, result = { samples, metrics, statistics } } = comparison ?? {}
-  if (!published?.samples || published.samples !== result.samples) return 'NoBaseScore'
-  return { result, base: { ...published, wasTrainedOn: base?.wasTrainedOn } }
 }
 
 /** Sites, container trainers and older pods evaluate the base version once. That must outlast the round's files. */
