@@ -33,10 +33,13 @@ export function buildComparisonStatus(observed: Observation): { comparison?: Com
   const obstacle = findObstacle(observed, comparison)
   if (obstacle !== undefined || !comparison)
     return { comparison: { round, nodes: 0, message: truncate(`no comparison exists: ${obstacle}`, 512) } }
-  const { nodes, samples, metrics, base, wasTrainedOn } = comparison
+  const { nodes, samples, metrics, base, wasTrainedOn, published } = comparison
   const notes = [
     ...(wasTrainedOn ? [ONLY_BASELINE] : []),
     ...listLeftOut(comparison).map((text) => `left out ${text}`),
+    ...(published && published.nodes < nodes
+      ? [`only ${published.nodes} of these nodes also evaluated the published round`]
+      : []),
   ]
   const worse = judgeHeldOut(spec, shown)
   return {
