@@ -163,6 +163,18 @@ const rules = [
     under(`${PROGRAMS}|crds`),
   ),
   rule(
+    'no-program-in-answers',
+    'The agent, collectors and commands share this library.',
+    sourcesUnder('libraries/answers'),
+    under(`${PROGRAMS}|crds`),
+  ),
+  rule(
+    'answers-need-no-readers',
+    'The hub and the metrics use all of answers/ but inputs/.',
+    { ...under('libraries/answers'), pathNot: `^libraries/answers/inputs/|${TEST}` },
+    under('libraries/(answers/inputs|data-readers|federation)'),
+  ),
+  rule(
     'no-program-in-collection',
     'The operator and a site share the builder of what a collector runs.',
     sourcesUnder('libraries/collection'),
@@ -172,7 +184,7 @@ const rules = [
     'no-edge-code-in-cloud',
     'Cloud and edge share only the protocol, and local/ runs pods as separate processes.',
     sourcesUnder('operator|hub|cli/libraries/local'),
-    under('edge-agent|libraries/data-readers'),
+    under('edge-agent|libraries/(data-readers|answers/inputs)'),
   ),
   rule(
     'no-cloud-code-in-edge',

@@ -1,16 +1,11 @@
 // Turns a model's outputs into the columns of the CSV file. The agent's code chooses the class.
-import {
-  findClassOutput,
-  findMaskOutput,
-  PREDICT,
-  selectOutputs,
-} from '#edge-agent/model-server/http/class-names.ts'
-import { toJsonElements } from '#edge-agent/model-server/http/json-tensors.ts'
-import type { ModelDescription, TensorValue } from '#edge-agent/model-server/runtime/messages.ts'
+import { findClassOutput, findMaskOutput, PREDICT, selectOutputs } from '#answers/outputs/class-names.ts'
+import { toJsonElements } from '#answers/json-tensors.ts'
+import type { ModelDescription } from '#edge-agent/model-server/runtime/messages.ts'
+import type { TensorValue } from '#answers/tensors.ts'
 import { formatText } from '#insights/csv-text.ts'
-import { sum } from '#util/sum.ts'
 import { ANOMALY_SCORE } from '#training/data/data-description.ts'
-import { areProbabilities, toRealProbabilities } from '#training/data/output-kind.ts'
+import { toProbabilities } from '#answers/outputs/probabilities.ts'
 
 const POWERS = Array.from({ length: 23 }, (_, exponent) => Number(`1e${exponent}`))
 
@@ -20,14 +15,14 @@ export interface Columns {
   format(outputs: readonly TensorValue[], samples: number): string[]
 }
 
-/** @param first the outputs of the first batch, which show the shapes, and whether scores are probabilities */
+/** @param first the outputs of the first batch, which show the shapes */
 export function describeColumns(
   first: readonly TensorValue[],
   samples: number,
   model: ModelDescription,
 ): Columns {
   const { data = {} } = model
-  const { classes = [], steps = 1, anomaly, holds, threshold, classWeights } = data
+  const { classes = [], steps = 1, anomaly } = data
   if (findMaskOutput(first, data))
     throw new Error(
       'the model predicts a class for each pixel, which does not fit a CSV file; use tributary serve',
@@ -37,15 +32,7 @@ export function describeColumns(
     return describeValues(scores ? [scores] : first, samples, steps)
   if (!scores) return describeValues(first, samples, steps)
   const width = scores.shape[1] ?? 1
-  const isScaled =
-    width === 1
-      ? threshold !== 0
-      : areProbabilities(Float64Array.from(scores.data as Float32Array), width, holds)
   const names = ['prediction', ...(anomaly ? [ANOMALY_SCORE] : classes.map((name) => `probability_${name}`))]
-  const toShown = (row: readonly number[]): readonly number[] => {
-    const weighted = toProbabilities(row, isScaled)
-    return classWeights ? toRealProbabilities(weighted, classWeights).map(Math.fround) : weighted
-  }
   const texts = new Map(classes.map((name) => [name, formatText(name)]))
   return {
     names:
@@ -55,12 +42,13 @@ export function describeColumns(
     format(outputs, count) {
       const output = findClassOutput(outputs, data) as TensorValue
       const values = toJsonElements(output) as number[]
+      const shown = anomaly ? values : toProbabilities(values, width, data)
+      const size = names.length - 1
       // Without the model's outputs, one that is named predict cannot take the place of the class names.
       const [predicted] = selectOutputs(outputs, [PREDICT], { ...model, outputs: [] }) as [TensorValue]
       const cells = (predicted.data as string[]).map((name, at) => {
-        const row = values.slice(at * width, (at + 1) * width)
         let line = texts.get(name) ?? name
-        for (const value of anomaly ? row : toShown(row)) line += `,${formatNumber(value)}`
+        for (const value of shown.slice(at * size, (at + 1) * size)) line += `,${formatNumber(value)}`
         return line
       })
       return steps === 1
@@ -94,17 +82,6 @@ function describeValues(first: readonly TensorValue[], samples: number, steps: n
       )
     },
   }
-}
-
-/** A single score is that of the second class. */
-function toProbabilities(scores: readonly number[], isScaled: boolean): readonly number[] {
-  const [only = 0] = scores
-  if (isScaled) return scores.length === 1 ? [Math.fround(1 - only), only] : scores
-  const logits = scores.length === 1 ? [0, only] : scores
-  const highest = Math.max(...logits)
-  const powers = logits.map((logit) => Math.exp(logit - highest))
-  const total = sum(powers)
-  return powers.map((power) => Math.fround(power / total))
 }
 
 /** A float32 value gets only the digits that identify it: 0.1, not 0.10000000149011612. */

@@ -1,6 +1,6 @@
 // Adds what only a campaign knows about its model's outputs, and says what they leave open. Pure.
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { NO_THRESHOLD } from '#edge-agent/model-server/http/class-names.ts'
+import { NO_THRESHOLD } from '#answers/outputs/class-names.ts'
 import type { ModelDescription } from '#edge-agent/model-server/runtime/messages.ts'
 import { MIN_MEASURED_CASES } from '#federation/metrics/class-weights.ts'
 

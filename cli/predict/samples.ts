@@ -2,8 +2,8 @@
 import { fitFeatures } from '#data-readers/dataset.ts'
 import type { FeatureTable } from '#data-readers/named-inputs.ts'
 import { copyInputs } from '#data-readers/windows/inputs.ts'
-import { DATATYPES, fromJson } from '#edge-agent/model-server/http/json-tensors.ts'
-import type { TensorDescription, TensorValue } from '#edge-agent/model-server/runtime/messages.ts'
+import { DATATYPES, fromJson } from '#answers/json-tensors.ts'
+import type { TensorDescription, TensorValue } from '#answers/tensors.ts'
 
 /** One sample for each row of the output. */
 export interface Samples {

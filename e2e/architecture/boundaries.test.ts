@@ -98,6 +98,8 @@ const REJECTED: Record<string, readonly Import[]> = {
     ['hub', '#data-readers/read.ts'],
     ['cli/libraries/local', '#edge-agent/trainer/trainer.ts'],
   ],
+  'no-program-in-answers': [['libraries/answers', '#operator/kube/apply.ts']],
+  'answers-need-no-readers': [['libraries/answers/outputs', '#data-readers/read.ts']],
   'no-program-in-collection': [['libraries/collection', '#operator/kube/apply.ts']],
   'no-cloud-code-in-edge': [
     ['edge-agent', '#hub/hub.ts'],

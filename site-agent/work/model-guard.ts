@@ -1,5 +1,5 @@
 // Enforces the owner's rules on model versions inside the agent, and reports which are active or await acceptance.
-import { getClassNames } from '#edge-agent/model-server/http/class-names.ts'
+import { getClassNames } from '#answers/outputs/class-names.ts'
 import type { ActiveModel, Catalog } from '#edge-agent/model-server/install/catalog.ts'
 import type { VersionGuard } from '#edge-agent/model-server/install/version-guard.ts'
 import type { ModelName } from '#edge-agent/model-server/store/verify.ts'

@@ -1,9 +1,9 @@
 // Selects what a report may send of a model's output. Of an autoencoder it never takes the reconstruction, which would
 // give the readings away. Pure.
 import { TWIN_LIMITS } from '#federation/wire/reports/twins.ts'
-import { sum } from '#util/sum.ts'
 import { ANOMALY_SCORE } from '#training/data/data-description.ts'
-import { areProbabilities, type OutputKind, toRealProbabilities } from '#training/data/output-kind.ts'
+import type { OutputKind } from '#training/data/output-kind.ts'
+import { toProbabilities } from '#answers/outputs/probabilities.ts'
 
 import type { Problem } from '../problems.ts'
 import type { Summary } from './prediction.ts'
@@ -51,22 +51,10 @@ function rankClasses(
   names: readonly string[],
   { holds, classWeights }: ModelFacts,
 ): Pick<Summary, 'probabilities'> {
-  const all = toRealProbabilities(toProbabilities(scores, holds), classWeights)
+  const all = toProbabilities(scores, scores.length, { holds, classWeights })
   if (all.length !== names.length || !all.every((each) => each >= 0 && each <= 1)) return {}
   const ranked = names
     .map((name, index): [string, number] => [name, all[index] ?? 0])
     .sort(([, one], [, other]) => other - one)
   return { probabilities: ranked.slice(0, TWIN_LIMITS.candidates) }
-}
-
-function toProbabilities(scores: readonly number[], holds: OutputKind | undefined): readonly number[] {
-  const [positive = NaN] = scores
-  // Without a declaration, the agent derives one of two classes from a single score only if that is a probability.
-  if (scores.length === 1)
-    return holds === 'Logits' ? toProbabilities([0, positive], holds) : [1 - positive, positive]
-  if (areProbabilities(scores, scores.length, holds)) return scores
-  const largest = Math.max(...scores)
-  const weights = scores.map((each) => Math.exp(each - largest))
-  const total = sum(weights)
-  return weights.map((each) => each / total)
 }

@@ -2,8 +2,8 @@ import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import { fromBinary, toBinary } from './binary-tensors.ts'
-import type { ElementType, TensorData } from '../runtime/messages.ts'
-import { DATATYPES } from './json-tensors.ts'
+import type { ElementType, TensorData } from '#answers/tensors.ts'
+import { DATATYPES } from '#answers/json-tensors.ts'
 
 function read(type: ElementType, data: Uint8Array, shape: readonly number[]): TensorData {
   const expected = { name: 'x', type, shape: shape.map(() => -1) }

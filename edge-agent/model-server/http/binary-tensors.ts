@@ -6,8 +6,8 @@ import {
   type TensorData,
   type TensorDescription,
   type TensorValue,
-} from '../runtime/messages.ts'
-import { assertTypeAndShape, InvalidTensorError, DATATYPES, type JsonTensor } from './json-tensors.ts'
+} from '#answers/tensors.ts'
+import { assertTypeAndShape, InvalidTensorError, DATATYPES, type JsonTensor } from '#answers/json-tensors.ts'
 
 export interface BinaryTensor extends Omit<JsonTensor, 'data'> {
   readonly data: Uint8Array

@@ -11,9 +11,10 @@ import type { MediaDecoder } from '../media/decoder.ts'
 import { findMediaInput, type MediaInput } from '../media/media-input.ts'
 import { findBodyFiles, findTensorFiles } from '../media/request-files.ts'
 import { findBatchMismatch } from '../runtime/input-checks.ts'
-import type { ModelDescription, TensorDescription, TensorValue } from '../runtime/messages.ts'
+import type { ModelDescription } from '../runtime/messages.ts'
+import type { TensorDescription, TensorValue } from '#answers/tensors.ts'
 import { fromBinary } from './binary-tensors.ts'
-import { hasClassNames, NO_THRESHOLD, PREDICT } from './class-names.ts'
+import { hasClassNames, NO_THRESHOLD, PREDICT } from '#answers/outputs/class-names.ts'
 import { HttpError, warn } from './errors.ts'
 import {
   type InferenceRequest,
@@ -21,7 +22,7 @@ import {
   parseInferenceRequest,
   type RequestTensor,
 } from './inference-request.ts'
-import { DATATYPES, fromJson, InvalidTensorError } from './json-tensors.ts'
+import { DATATYPES, fromJson, InvalidTensorError } from '#answers/json-tensors.ts'
 import { countPaddedValues } from './padded-lists.ts'
 import { type BodyLimits, readBody } from './request-body.ts'
 import type { Reservation } from './request-budget.ts'

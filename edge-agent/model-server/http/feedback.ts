@@ -1,14 +1,19 @@
 // Scores a cached prediction against labels that arrive later: true class names or expected output values.
 import * as z from 'zod'
 
-import { NO_THRESHOLD, PREDICT } from './class-names.ts'
+import { NO_THRESHOLD, PREDICT } from '#answers/outputs/class-names.ts'
 import { HttpError } from './errors.ts'
-import { IGNORED } from '../monitoring/masks.ts'
-import { type Prediction, type BadRatio, countDifferences, toPrediction } from '../monitoring/predictions.ts'
+import { IGNORED } from '#answers/outputs/masks.ts'
+import {
+  type Prediction,
+  type BadRatio,
+  countDifferences,
+  toPrediction,
+} from '#answers/outputs/predictions.ts'
 import type { CachedPrediction } from './prediction-cache.ts'
 import { AnyArray, boundedArray } from './request-body.ts'
 import { formatNames } from './table-request.ts'
-import { DATATYPES } from './json-tensors.ts'
+import { DATATYPES } from '#answers/json-tensors.ts'
 
 const Label = z.object({
   name: z.string(),

@@ -5,11 +5,11 @@ import type { Context } from 'hono'
 import * as z from 'zod'
 
 import { HttpError, warn } from './errors.ts'
-import { hasLongInteger, quoteLongIntegers } from './long-integers.ts'
-import { ELEMENT_ARRAYS, type TensorDescription } from '../runtime/messages.ts'
+import { hasLongInteger, quoteLongIntegers } from '#answers/long-integers.ts'
+import { ELEMENT_ARRAYS, type TensorDescription } from '#answers/tensors.ts'
 import { AnyArray, boundedArray, findPlainJsonEnd, parseJson, reserveForJson } from './request-body.ts'
 import type { Reservation } from './request-budget.ts'
-import { DATATYPES } from './json-tensors.ts'
+import { DATATYPES } from '#answers/json-tensors.ts'
 
 /** Header with the JSON's length in bytes, when binary tensors follow it. */
 export const JSON_LENGTH = 'Inference-Header-Content-Length'

@@ -3,9 +3,9 @@
 import { toBinary } from './binary-tensors.ts'
 import type { ActiveModel } from '../install/catalog.ts'
 import { type InferenceRequest, JSON_LENGTH } from './inference-request.ts'
-import type { TensorValue } from '../runtime/messages.ts'
+import type { TensorValue } from '#answers/tensors.ts'
 import type { Reservation } from './request-budget.ts'
-import { DATATYPES, toJsonElements } from './json-tensors.ts'
+import { DATATYPES, toJsonElements } from '#answers/json-tensors.ts'
 
 const SLICE_ELEMENTS = 16_384
 /** Short texts are joined first, because each buffer costs an allocation and a reservation. */

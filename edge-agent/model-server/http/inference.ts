@@ -3,7 +3,7 @@
 import type { Context } from 'hono'
 
 import type { InferenceStats } from '../monitoring/inference-stats.ts'
-import { hasClassNames, listDefaultOutputs, PREDICT, selectOutputs } from './class-names.ts'
+import { hasClassNames, listDefaultOutputs, PREDICT, selectOutputs } from '#answers/outputs/class-names.ts'
 import { type DecodeContext, type DecodedRequest, decodeRequest } from './decode-request.ts'
 import { HttpError } from './errors.ts'
 import { respond } from './inference-response.ts'
@@ -19,7 +19,7 @@ import { InferenceError } from '../runtime/model-thread.ts'
 import { toCachedPrediction, type PredictionCache } from './prediction-cache.ts'
 import { getBindings } from './request-body.ts'
 import type { CompletedInference } from '../monitoring/shadow-runner.ts'
-import { InvalidOutputError } from './json-tensors.ts'
+import { InvalidOutputError } from '#answers/json-tensors.ts'
 
 /** Memory for one sample of one output: a class name, plus the prediction cached for feedback and drift. */
 const BYTES_PER_PREDICTION = 16

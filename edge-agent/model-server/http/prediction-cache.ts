@@ -2,9 +2,10 @@
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import type { DataDescription } from '#training/data/data-description.ts'
 
-import { findClassOutput, findMaskOutput, getClassNames } from './class-names.ts'
-import type { ModelDescription, TensorValue } from '../runtime/messages.ts'
-import { type Prediction, toPredictions } from '../monitoring/predictions.ts'
+import { findClassOutput, findMaskOutput, getClassNames } from '#answers/outputs/class-names.ts'
+import type { ModelDescription } from '../runtime/messages.ts'
+import type { TensorValue } from '#answers/tensors.ts'
+import { type Prediction, toPredictions } from '#answers/outputs/predictions.ts'
 import { type ModelName, modelKey } from '../store/verify.ts'
 
 export interface CachedPrediction {

@@ -2,9 +2,9 @@
 import { product, sum } from '#util/sum.ts'
 import type { DescribedColumn } from '#training/data/data-description.ts'
 
-import type { TensorDescription } from '../runtime/messages.ts'
+import type { TensorDescription } from '#answers/tensors.ts'
 import type { RequestTensor } from './inference-request.ts'
-import { InvalidTensorError } from './json-tensors.ts'
+import { InvalidTensorError } from '#answers/json-tensors.ts'
 
 export interface TableInput extends TensorDescription {
   readonly columns: readonly DescribedColumn[]

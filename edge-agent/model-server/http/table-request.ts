@@ -6,13 +6,8 @@ import { Classes } from '#data-readers/table/classes.ts'
 import { isMissing } from '#data-readers/table/missing.ts'
 import { fromBinary } from './binary-tensors.ts'
 import type { RequestTensor } from './inference-request.ts'
-import {
-  findColumn,
-  type ElementType,
-  type TensorDescription,
-  type TensorValue,
-} from '../runtime/messages.ts'
-import { InvalidTensorError, DATATYPES, flatten, fromJson } from './json-tensors.ts'
+import { findColumn, type ElementType, type TensorDescription, type TensorValue } from '#answers/tensors.ts'
+import { InvalidTensorError, DATATYPES, flatten, fromJson } from '#answers/json-tensors.ts'
 import { needsPadding, padLists } from './padded-lists.ts'
 import { resolveColumnSizes, type TableInput } from './table-columns.ts'
 

@@ -6,7 +6,7 @@ import { modelBytes, node, x } from '#training/testdata/models.ts'
 
 import { anomalyModel, scalingModel } from '../../testing/published-models.ts'
 import { ServedModels } from '../../testing/served-models.ts'
-import { countDifferences, splitSteps, toPredictions } from '../monitoring/predictions.ts'
+import { countDifferences, splitSteps, toPredictions } from '#answers/outputs/predictions.ts'
 
 const served = new ServedModels()
 const identity = (data: DataDescription, input = x('batch', 3)) =>

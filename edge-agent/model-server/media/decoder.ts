@@ -10,7 +10,7 @@ import type { AudioDescription } from '#training/data/media.ts'
 
 import { HttpError } from '../http/errors.ts'
 import type { Reservation } from '../http/request-budget.ts'
-import type { TensorValue } from '../runtime/messages.ts'
+import type { TensorValue } from '#answers/tensors.ts'
 import { getMaxSeconds, type MediaInput } from './media-input.ts'
 import type { DecoderReply, DecoderRequest } from './messages.ts'
 

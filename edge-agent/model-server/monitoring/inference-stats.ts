@@ -3,7 +3,7 @@ import type { AnswerCount, SwitchRules } from '#federation/wire/generated/tribut
 
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 
-import type { BadRatio } from './predictions.ts'
+import type { BadRatio } from '#answers/outputs/predictions.ts'
 import { type ModelName, modelKey } from '../store/verify.ts'
 
 export type Metric = 'errorRate' | 'latencyP95Seconds' | 'agreement' | 'accuracy'

@@ -10,7 +10,7 @@ import { PredictionDrift } from './prediction-drift.ts'
 import { Catalog } from '../install/catalog.ts'
 import { Report } from '../sync-protocol.ts'
 import type { ModelThread } from '../runtime/model-thread.ts'
-import type { Prediction } from './predictions.ts'
+import type { Prediction } from '#answers/outputs/predictions.ts'
 
 const DAY = 86_400_000
 

@@ -8,7 +8,7 @@ import { formatVersion } from '#util/files/format-version.ts'
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 
 import { type WarningLog, readOptionalRecord } from '../store/optional-record.ts'
-import type { Prediction } from './predictions.ts'
+import type { Prediction } from '#answers/outputs/predictions.ts'
 import type { CachedPrediction } from '../http/prediction-cache.ts'
 import { type PredictedValue, countPerBin, findBin, computeBins, stabilityIndex } from './stability-index.ts'
 import { type ModelName, modelKey } from '../store/verify.ts'

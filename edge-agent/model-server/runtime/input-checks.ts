@@ -1,5 +1,6 @@
 // Inspects a request's tensors to estimate its memory use and to decide if a failure is the model's fault.
-import { findColumn, type ModelDescription, type TensorDescription, type TensorValue } from './messages.ts'
+import type { ModelDescription } from './messages.ts'
+import { findColumn, type TensorDescription, type TensorValue } from '#answers/tensors.ts'
 
 /** A timeout or crash is blamed on the model only if the request is within these sizes. */
 const ORDINARY_SAMPLES = 64

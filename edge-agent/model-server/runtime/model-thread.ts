@@ -13,8 +13,8 @@ import type {
   ModelRequest,
   ModelThreadSettings,
   SessionSettings,
-  TensorValue,
 } from './messages.ts'
+import type { TensorValue } from '#answers/tensors.ts'
 
 export interface ModelThreadLimits {
   readonly loadMs: number

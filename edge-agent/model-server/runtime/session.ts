@@ -4,15 +4,14 @@ import * as ort from '#training/onnx/onnx-runtime.ts'
 import { readRecord } from '#training/tflite/quantized/record.ts'
 import { tryCall } from '#util/attempt.ts'
 
+import type { ModelDescription, SessionSettings } from './messages.ts'
 import {
   ELEMENT_ARRAYS,
   type ElementType,
   listRowColumns,
-  type ModelDescription,
-  type SessionSettings,
   type TensorDescription,
   type TensorValue,
-} from './messages.ts'
+} from '#answers/tensors.ts'
 import { acceptUnknownCategories } from './strict-encoders.ts'
 import { hasFixedCost, isInstant } from './tiny-model.ts'
 import { Profile } from './working-memory.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { toRealProbabilities } from '#training/data/output-kind.ts'
+import { toProbabilities } from '#answers/outputs/probabilities.ts'
 import { Random } from '#training/random.ts'
 import { sum, sumBy } from '#util/sum.ts'
 import { measureClassWeights } from './class-weights.ts'
@@ -39,7 +39,10 @@ it.each([
   const samples = draw(shares, weights, 3000)
   const measured = measure(samples, shares.length)
   for (const index of shares.keys()) {
-    const expected = sumBy(samples, ({ weighted }) => toRealProbabilities(weighted, measured)[index] ?? NaN)
+    const expected = sumBy(
+      samples,
+      ({ weighted }) => toProbabilities(weighted, weighted.length, { classWeights: measured })[index] ?? NaN,
+    )
     const cases = samples.filter(({ label }) => label === index).length
     expect(Math.abs(expected / cases - 1)).toBeLessThan(tolerance)
   }

@@ -2,10 +2,10 @@
 // segmentation model it gives each pixel's class index, because a name for every pixel would take megabytes.
 import { ANOMALY_SCORE, type DataDescription } from '#training/data/data-description.ts'
 
-import { findMaskLayout, type MaskLayout, NO_CLASS, toMask } from '../monitoring/masks.ts'
-import { splitSteps } from '../monitoring/predictions.ts'
-import type { ModelDescription, TensorValue } from '../runtime/messages.ts'
-import { InvalidOutputError, InvalidTensorError } from './json-tensors.ts'
+import { findMaskLayout, type MaskLayout, NO_CLASS, toMask } from './masks.ts'
+import { splitSteps } from './predictions.ts'
+import type { ModelInterface, TensorValue } from '../tensors.ts'
+import { InvalidOutputError, InvalidTensorError } from '../json-tensors.ts'
 
 export const PREDICT = 'predict'
 
@@ -19,7 +19,7 @@ export function getClassNames(data: DataDescription | undefined): readonly strin
 }
 
 /** Whether `predict` is available. A real model output with that name takes precedence. */
-export function hasClassNames({ data, outputs }: Pick<ModelDescription, 'data' | 'outputs'>): boolean {
+export function hasClassNames({ data, outputs }: ModelInterface): boolean {
   return getClassNames(data) !== undefined && !outputs.some(({ name }) => name === PREDICT)
 }
 
@@ -27,7 +27,7 @@ export function hasClassNames({ data, outputs }: Pick<ModelDescription, 'data' |
 export function selectOutputs(
   outputs: readonly TensorValue[],
   names: readonly string[],
-  description: ModelDescription,
+  description: ModelInterface,
 ): readonly TensorValue[] {
   if (names.length === 0) return outputs
   const { data = {} } = description
@@ -71,7 +71,7 @@ export function findMaskOutput(
 }
 
 /** The outputs for a body of files that names none: `predict` if it can be derived, then all but a mask's scores. */
-export function listDefaultOutputs(outputs: readonly TensorValue[], description: ModelDescription): string[] {
+export function listDefaultOutputs(outputs: readonly TensorValue[], description: ModelInterface): string[] {
   const { data = {} } = description
   if (!hasClassNames(description) || (data.anomaly && data.anomaly.threshold === undefined)) return []
   const mask = findMaskOutput(outputs, data)?.output

@@ -7,7 +7,7 @@ import {
   type TensorData,
   type TensorDescription,
   type TensorValue,
-} from '../runtime/messages.ts'
+} from './tensors.ts'
 
 /** An invalid request tensor. The message is returned to the client. */
 export class InvalidTensorError extends Error {

@@ -1,7 +1,7 @@
 // Reduces model outputs to one comparable value per sample: a class, a number, a string or a mask.
 import { ANOMALY_SCORE, type DataDescription } from '#training/data/data-description.ts'
 
-import type { TensorValue } from '../runtime/messages.ts'
+import type { TensorValue } from '../tensors.ts'
 import { findMaskLayout, masksMatch, toMask } from './masks.ts'
 
 export interface Prediction {

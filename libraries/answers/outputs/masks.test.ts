@@ -2,9 +2,9 @@ import { expect, it } from 'vitest'
 
 import type { DataDescription } from '#training/data/data-description.ts'
 
-import { publish } from '../../testing/published-models.ts'
+import { publish } from '#edge-agent/testing/published-models.ts'
 import { masksMatch, NO_CLASS } from './masks.ts'
-import { PredictionDrift } from './prediction-drift.ts'
+import { PredictionDrift } from '#edge-agent/model-server/monitoring/prediction-drift.ts'
 import { toPredictions } from './predictions.ts'
 
 const DATA: DataDescription = {

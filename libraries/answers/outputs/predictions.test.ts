@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest'
 
-import { selectOutputs } from '../http/class-names.ts'
-import type { ModelDescription, TensorValue } from '../runtime/messages.ts'
+import { selectOutputs } from './class-names.ts'
+import type { ModelDescription } from '#edge-agent/model-server/runtime/messages.ts'
+import type { TensorValue } from '../tensors.ts'
 import { countDifferences, toPredictions } from './predictions.ts'
 
 const floats = (shape: number[], ...data: number[]): TensorValue => ({

@@ -2,7 +2,7 @@
 import type { DataDescription } from '#training/data/data-description.ts'
 import { listInputs } from '#training/data/inputs.ts'
 
-import type { TensorValue } from '../runtime/messages.ts'
+import type { TensorValue } from '../tensors.ts'
 
 /** A pixel with a NaN score. It matches no class. */
 export const NO_CLASS = -1

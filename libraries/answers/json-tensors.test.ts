@@ -1,7 +1,7 @@
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
-import type { ElementType, TensorDescription } from '../runtime/messages.ts'
+import type { ElementType, TensorDescription } from './tensors.ts'
 import { DATATYPES, type JsonTensor, fromJson, toJsonElements } from './json-tensors.ts'
 
 function input(type: ElementType = 'float32', shape: readonly number[] = [-1, 2]): TensorDescription {
