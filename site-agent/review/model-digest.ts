@@ -37,7 +37,7 @@ export async function identifyModel(
   const metadata = model.metadataProps
     .filter(({ key }) => key !== DATA_KEY && !isOfForm(key))
     .map(({ key, value }) => [key, value])
-  const description = { ...descriptionIn(file), anomaly: undefined, threshold: undefined }
+  const description = { ...descriptionIn(file), anomaly: undefined, threshold: undefined, reading: undefined }
   const graph = computeDigest(toBinary(ModelProtoSchema, { ...model, metadataProps: [] }))
   return { digest: digestValue([graph, metadata, description]), operators: countOperators(nodes) }
 }

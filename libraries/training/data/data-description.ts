@@ -61,6 +61,8 @@ export const DataDescription = z.object({
   ignore: z.array(z.union([z.number(), z.string()])).optional(),
   /** Set if the model has the output `anomaly_score`. A score above the threshold is an anomaly. */
   anomaly: z.object({ threshold: z.number().optional() }).optional(),
+  /** How the campaign's nodes turned raw values into the input. answers/reading.ts defines it, with its own version. */
+  reading: z.unknown().optional(),
 })
 export type DataDescription = z.infer<typeof DataDescription>
 export type DescribedInput = z.infer<typeof InputContent> & { name?: string }
