@@ -7,7 +7,7 @@ import { getMaxSeconds, type MediaInput } from '#edge-agent/model-server/media/m
 import type { ModelDescription } from '#edge-agent/model-server/runtime/messages.ts'
 import { SKIP_REASONS } from '#federation/wire/reports/skipped.ts'
 import { formatList } from '#util/text/shorten.ts'
-import { createEncoder, type Samples } from './samples.ts'
+import { createEncoder, type Samples } from '#answers/inputs/samples.ts'
 import type { Source } from './settings.ts'
 
 export async function readFileSamples(

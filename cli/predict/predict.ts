@@ -16,7 +16,7 @@ import { ignoreClosedPipe, printNote, tryPrint } from '../output/print.ts'
 import { type Columns, describeColumns } from './columns.ts'
 import { listModelNotes, withClassNumbers } from './model.ts'
 import { withOutput, type Write } from './output.ts'
-import type { Samples } from './samples.ts'
+import type { Samples } from '#answers/inputs/samples.ts'
 import { resolveSettings } from './settings.ts'
 import { readTableSamples } from './table.ts'
 

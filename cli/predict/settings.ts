@@ -7,7 +7,7 @@ import { findMediaInput } from '#edge-agent/model-server/media/media-input.ts'
 import type { ModelDescription } from '#edge-agent/model-server/runtime/messages.ts'
 import { formatList } from '#util/text/shorten.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
-import { mergeInputs } from '#training/data/inputs.ts'
+import { describeInputs } from '#answers/inputs/settings.ts'
 
 export interface Source {
   /** As the user wrote it. */
@@ -49,7 +49,7 @@ export async function resolveSettings(
 async function findDataset(
   folder: string,
   profile: string | undefined,
-  own: Settings,
+  own: Pick<DatasetConfiguration, 'featureColumns'>,
 ): Promise<{ settings: Settings; campaigns: FederatedRoundSpec[] }> {
   // Reading manifests loads much code, which an ordinary file does not need.
   const { readFolderManifests } = await import('#local/folder/campaign-folder.ts')
@@ -89,34 +89,4 @@ async function findDataset(
     )
   const { hostPath: _hostPath, ...settings } = first.dataset
   return { settings, campaigns: chosen.map(({ spec }) => spec) }
-}
-
-function describeInputs({ inputs }: ModelDescription): Settings {
-  const { columns, window } = mergeInputs(inputs)
-  if (!columns) return { ...(window && { window }) }
-  const all = inputs.flatMap((input) => input.columns ?? [])
-  // A column may be missing only if every input that takes it fills it in.
-  const required = new Set(all.flatMap(({ name, optional }) => (optional ? [] : name)))
-  const byName = <Value>(pick: (column: (typeof all)[number]) => Value | undefined) =>
-    Object.fromEntries(
-      columns.flatMap((column) => (pick(column) ? [[column.name, pick(column) as Value]] : [])),
-    )
-  const isNamed = inputs.length > 1
-  const named = inputs.map(({ name, columns: own, window: part }) => ({
-    name,
-    ...(own && { columns: own.map((column) => column.name) }),
-    ...(part && { window: part }),
-  }))
-  return {
-    featureColumns: columns.map(({ name }) => name),
-    optionalColumns: columns.map(({ name }) => name).filter((name) => !required.has(name)),
-    featureCategories: byName(({ categories }) => categories),
-    featureSizes: byName(({ size }) => size),
-    padding: byName(
-      ({ size = 1, padding }) => padding && { ...padding, size, cut: padding.cut ? true : undefined },
-    ),
-    // Each named input picks its values from these rows in its own order.
-    ...(window && { window: isNamed ? { ...window, order: 'RowsFirst' } : window }),
-    ...(isNamed && { inputs: named }),
-  } as Settings
 }

@@ -15,14 +15,12 @@ import { type PaddedField, PaddedLists } from '../common/padded-lists.ts'
 import { checkFields, withAbsentFields } from './consistent-fields.ts'
 import { JsonFields } from './json-fields.ts'
 import { TypedRows } from '../common/typed-rows.ts'
+import { parseLenientJson, type Reviver } from './parse.ts'
 
 const LINE_FEED = 0x0a
 const MAX_LINE_BYTES = 4 * 1024 * 1024
 /** Lines sampled to infer the columns. */
 const SAMPLE_LINES = 1000
-/** Matches Python's NaN and Infinity, and also strings, to skip them. The optional quote avoids backtracking. */
-const PYTHON_LITERALS = /"[^"\\]*(?:\\.[^"\\]*)*"?|NaN|Infinity/g
-
 /** A JavaScript number is exact up to 15 digits, but a SIM card id, for example, has 20 digits. */
 const LONG_INTEGER = /[:,[]\s*-?\d{16}/
 /** Minimum number of trailing status messages that triggers a note. */
@@ -46,8 +44,6 @@ interface Line {
   /** Fraction of the file read so far, if known. */
   readonly share: number | undefined
 }
-
-type Reviver = (key: string, value: unknown, context?: { source?: string }) => unknown
 
 interface Table {
   readonly known: JsonFields
@@ -162,7 +158,7 @@ export class JsonLinesReader {
     const json = text.trim()
     if (json === '') return true
     const object =
-      json.startsWith('{') && json.endsWith('}') ? parse(json, this.#getReviver(json)) : undefined
+      json.startsWith('{') && json.endsWith('}') ? parseLenientJson(json, this.#getReviver(json)) : undefined
     if (!isContainer(object)) return false
     const share = this.#total === undefined ? undefined : Math.max(1, this.#characters) / this.#total
     this.#push({ object, number: this.#lineCount, share })
@@ -281,26 +277,6 @@ function findColumns(objects: readonly object[], settings: TableSettings): JsonF
   return labeled.length === objects.length ? all : new JsonFields(labeled)
 }
 
-function parse(text: string, revive?: Reviver): unknown {
-  return (
-    tryParseJson(text, revive) ??
-    (/NaN|Infinity/.test(text) ? tryParseJson(text.replaceAll(PYTHON_LITERALS, asJson), revive) : undefined)
-  )
-}
-
-function tryParseJson(json: string, revive?: Reviver): unknown {
-  try {
-    return JSON.parse(json, revive)
-  } catch {
-    return undefined
-  }
-}
-
 function keepLongIntegers(_key: string, value: unknown, { source = '' } = {}): unknown {
   return /^-?\d{16,64}$/.test(source) ? BigInt(source) : value
-}
-
-function asJson(word: string): string {
-  if (word === 'NaN') return 'null'
-  return word === 'Infinity' ? '1e999' : word
 }

@@ -2,8 +2,8 @@
 import { fitFeatures } from '#data-readers/dataset.ts'
 import type { FeatureTable } from '#data-readers/named-inputs.ts'
 import { copyInputs } from '#data-readers/windows/inputs.ts'
-import { DATATYPES, fromJson } from '#answers/json-tensors.ts'
-import type { TensorDescription, TensorValue } from '#answers/tensors.ts'
+import { DATATYPES, fromJson } from '../json-tensors.ts'
+import type { TensorDescription, TensorValue } from '../tensors.ts'
 
 /** One sample for each row of the output. */
 export interface Samples {
