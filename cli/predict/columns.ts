@@ -1,16 +1,15 @@
-// Turns a model's outputs into the columns of the CSV file. The agent's code chooses the class.
-import { findClassOutput, findMaskOutput, PREDICT, selectOutputs } from '#answers/outputs/class-names.ts'
+// Turns a model's answers into the columns of the CSV file.
 import { toJsonElements } from '#answers/json-tensors.ts'
-import type { ModelDescription } from '#edge-agent/model-server/runtime/messages.ts'
-import type { TensorValue } from '#answers/tensors.ts'
-import { formatText } from '#insights/csv-text.ts'
-import { ANOMALY_SCORE } from '#training/data/data-description.ts'
-import { toProbabilities } from '#answers/outputs/probabilities.ts'
+import { toAnswers } from '#answers/outputs/answers.ts'
+import { findMaskOutput } from '#answers/outputs/class-names.ts'
 import { formatNumber } from '#answers/outputs/format-number.ts'
+import type { ModelInterface, TensorValue } from '#answers/tensors.ts'
+import { formatText } from '#insights/csv-text.ts'
+import { ANOMALY_SCORE, type DataDescription } from '#training/data/data-description.ts'
 
 export interface Columns {
   readonly names: readonly string[]
-  /** Returns each sample's cells, joined. Throws if an output is not finite. */
+  /** Returns each sample's cells, joined. */
   format(outputs: readonly TensorValue[], samples: number): string[]
 }
 
@@ -18,36 +17,29 @@ export interface Columns {
 export function describeColumns(
   first: readonly TensorValue[],
   samples: number,
-  model: ModelDescription,
+  { data = {} }: ModelInterface,
 ): Columns {
-  const { data = {} } = model
   const { classes = [], steps = 1, anomaly } = data
   if (findMaskOutput(first, data))
     throw new Error(
       'the model predicts a class for each pixel, which does not fit a CSV file; use tributary serve',
     )
-  const scores = findClassOutput(first, data)
-  if (anomaly && anomaly.threshold === undefined)
-    return describeValues(scores ? [scores] : first, samples, steps)
-  if (!scores) return describeValues(first, samples, steps)
-  const width = scores.shape[1] ?? 1
+  const answers = toAnswers(first, data)
+  if (!answers.classes) return describeValues(answers.values, samples, data)
   const names = ['prediction', ...(anomaly ? [ANOMALY_SCORE] : classes.map((name) => `probability_${name}`))]
   const texts = new Map(classes.map((name) => [name, formatText(name)]))
+  const size = names.length - 1
   return {
     names:
       steps > 1
         ? Array.from({ length: steps }, (_, step) => names.map((name) => `${name}_${step + 1}`)).flat()
         : names,
     format(outputs, count) {
-      const output = findClassOutput(outputs, data) as TensorValue
-      const values = toJsonElements(output) as number[]
-      const shown = anomaly ? values : toProbabilities(values, width, data)
-      const size = names.length - 1
-      // Without the model's outputs, one that is named predict cannot take the place of the class names.
-      const [predicted] = selectOutputs(outputs, [PREDICT], { ...model, outputs: [] }) as [TensorValue]
-      const cells = (predicted.data as string[]).map((name, at) => {
+      const { classes: predicted = [], probabilities, values } = toAnswers(outputs, data)
+      const shown = probabilities ?? (values[0]?.data as Float32Array)
+      const cells = predicted.map((name, row) => {
         let line = texts.get(name) ?? name
-        for (const value of shown.slice(at * size, (at + 1) * size)) line += `,${formatNumber(value)}`
+        for (let at = row * size; at < (row + 1) * size; at++) line += `,${formatNumber(shown[at] as number)}`
         return line
       })
       return steps === 1
@@ -57,13 +49,11 @@ export function describeColumns(
   }
 }
 
-function describeValues(first: readonly TensorValue[], samples: number, steps: number): Columns {
+function describeValues(first: readonly TensorValue[], samples: number, described: DataDescription): Columns {
   const names = first.flatMap(({ name, data }) => {
     const length = data.length / samples
     const isNamed = first.length > 1 || name === ANOMALY_SCORE
-    const stem = isNamed ? name : steps > 1 ? 'forecast' : 'prediction'
-    if (!Number.isInteger(length))
-      throw new Error(`the model's output ${name} has no row for each sample; use tributary serve`)
+    const stem = isNamed ? name : (described.steps ?? 1) > 1 ? 'forecast' : 'prediction'
     return length === 1 ? [stem] : Array.from({ length }, (_, at) => `${stem}_${at + 1}`)
   })
   const formatValue = (value: unknown): string =>
@@ -71,8 +61,7 @@ function describeValues(first: readonly TensorValue[], samples: number, steps: n
   return {
     names,
     format(outputs, count) {
-      const used = outputs.filter(({ name }) => first.some((output) => output.name === name))
-      const parts = used.map((output) => ({
+      const parts = toAnswers(outputs, described).values.map((output) => ({
         width: output.data.length / count,
         cells: toJsonElements(output).map(formatValue),
       }))

@@ -250,7 +250,7 @@ describe('a table', () => {
     const { rows, summary } = await run(PAIR, file, { folder })
     expect(rows[1]?.at(-1)).toContain('has "Bad"')
     expect(summary).not.toContain('taken as written')
-    expect((await run(PAIR, file)).summary).toContain('values are taken as written')
+    expect((await run(PAIR, file)).summary).toContain('they are taken as written')
   })
 
   it('counts the rows that get a prediction despite an empty cell or a new category', async () => {
@@ -452,7 +452,7 @@ describe('images', () => {
     ])
     expect(summary).toContain('neither images nor recordings: notes.txt')
     await agent.add('colors', colorModel())
-    const response = await agent.app.request('/v2/models/colors/infer?outputs=predict,y', {
+    const response = await agent.app.request('/v2/models/colors/infer?outputs=predict,probabilities', {
       method: 'POST',
       headers: { 'content-type': 'image/png' },
       body: new Uint8Array(plainPng('red')),

@@ -17,8 +17,10 @@ import { type Columns, describeColumns } from './columns.ts'
 import { listModelNotes, withClassNumbers } from './model.ts'
 import { withOutput, type Write } from './output.ts'
 import type { Samples } from '#answers/inputs/samples.ts'
-import { resolveSettings } from './settings.ts'
+import { chooseSettings } from './settings.ts'
 import { readTableSamples } from './table.ts'
+import { getFixedSize, scoreSamples } from '#answers/inputs/score.ts'
+import type { TensorValue } from '#answers/tensors.ts'
 
 export interface PredictFlags {
   readonly keep?: readonly string[]
@@ -40,7 +42,7 @@ export async function predict(
   const isDirectory = (await withFileErrors(path, 'read', () => stat(path))).isDirectory()
   const session = await loadSession(modelFile)
   const source = { path, isDirectory, keep: [...new Set(keep)], folder, profile }
-  const { settings, campaigns } = await resolveSettings(source, session.description)
+  const { settings, campaigns } = await chooseSettings(source, session.description)
   const model = withClassNumbers(session.description, campaigns)
   const media = findMediaInput(model)
   const samples = await withOutput(out, [modelFile, path], async (write) => {
@@ -83,28 +85,22 @@ class Predictor {
   readonly #session: Session
   readonly #model: ModelDescription
   readonly #samples: Samples
-  /** -1 if the model takes batches of any size. */
-  readonly #fixedSize: number
   #columns: Columns | undefined
 
   constructor(session: Session, model: ModelDescription, samples: Samples) {
     this.#session = session
     this.#model = model
     this.#samples = samples
-    this.#fixedSize = session.description.inputs[0]?.shape[0] ?? -1
   }
 
   /** Returns false if the output was closed. */
   async writeAll(write: Write, bar: ProgressBar, path: string): Promise<boolean> {
     const { count, reasons, noun } = this.#samples
     const values = sumBy(this.#session.description.inputs, ({ shape }) => product(shape.slice(1)))
-    const size = this.#fixedSize > 0 ? this.#fixedSize : Math.ceil(BATCH_VALUES / Math.abs(values))
+    const size = getFixedSize(this.#model) || Math.ceil(BATCH_VALUES / Math.abs(values))
     for (let first = 0, written = 0; first < count; first += size) {
       const end = Math.min(count, first + size)
-      const batch = new Uint32Array(end - first)
-        .map((_, at) => first + at)
-        .filter((sample) => !reasons.has(sample))
-      const cells = await this.#predict(batch)
+      const cells = await this.#predict(new Uint32Array(end - first).map((_, at) => first + at))
       // Only the first prediction shows the columns, and a file without any leaves no output.
       if (written === 0 && cells.length === 0) continue
       const text = this.#formatRows(written, end, cells.values())
@@ -136,35 +132,13 @@ class Predictor {
     return text
   }
 
-  /** Returns the cells of the samples that have a prediction. Halves a batch that fails, to find those at fault. */
+  /** Returns the cells of the samples that have a prediction. */
   async #predict(batch: Uint32Array): Promise<string[]> {
-    const { length } = batch
-    if (length === 0) return []
-    const filled = new Uint32Array(Math.max(length, this.#fixedSize)).map(
-      (_, at) => batch[at % length] as number,
-    )
-    let outputs
-    try {
-      outputs = await this.#session.run(await this.#samples.encode(filled), [])
-    } catch (error) {
-      return await this.#divide(batch, error)
-    }
-    this.#columns ??= describeColumns(outputs, filled.length, this.#model)
-    try {
-      return this.#columns.format(outputs, filled.length).slice(0, length)
-    } catch {
-      return await this.#divide(batch, 'the output of the model is not finite')
-    }
-  }
-
-  async #divide(batch: Uint32Array, error: unknown): Promise<string[]> {
-    const half = batch.length >> 1
-    if (half > 0)
-      return [
-        ...(await this.#predict(batch.subarray(0, half))),
-        ...(await this.#predict(batch.subarray(half))),
-      ]
-    this.#samples.reasons.set(batch[0] as number, getErrorMessage(error))
-    return []
+    const run = async (inputs: readonly TensorValue[]) => await this.#session.run(inputs, [])
+    const outputs = await scoreSamples(this.#samples, batch, { model: this.#model, run })
+    if (outputs.length === 0) return []
+    const { length } = batch.filter((sample) => !this.#samples.reasons.has(sample))
+    this.#columns ??= describeColumns(outputs, length, this.#model)
+    return this.#columns.format(outputs, length)
   }
 }

@@ -2,12 +2,13 @@
 import { join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { DatasetConfiguration } from '#data-readers/configuration.ts'
+import type { DatasetConfiguration } from '#data-readers/configuration.ts'
 import { findMediaInput } from '#edge-agent/model-server/media/media-input.ts'
 import type { ModelDescription } from '#edge-agent/model-server/runtime/messages.ts'
 import { formatList } from '#util/text/shorten.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
-import { describeInputs } from '#answers/inputs/settings.ts'
+import { describeInputs, resolveSettings } from '#answers/inputs/settings.ts'
+import { getReading } from '#answers/reading.ts'
 
 export interface Source {
   /** As the user wrote it. */
@@ -20,7 +21,7 @@ export interface Source {
 
 type Settings = Partial<Omit<NodeDataset, 'hostPath'>>
 
-export async function resolveSettings(
+export async function chooseSettings(
   { path, isDirectory, folder, profile }: Source,
   model: ModelDescription,
 ): Promise<{ settings: DatasetConfiguration; campaigns: readonly FederatedRoundSpec[] }> {
@@ -28,21 +29,18 @@ export async function resolveSettings(
   if (profile !== undefined && folder === undefined)
     throw new Error(`--profile ${profile}: add --folder with the campaign folder that has it`)
   const found = folder === undefined ? undefined : await findDataset(folder, profile, own)
+  const { conflict } = getReading(model.data) ?? {}
+  if (!found && conflict !== undefined)
+    throw new Error(
+      `the model cannot tell how to read ${path}, because ${conflict}; add --folder, and --profile with the DeviceProfile that fits the file`,
+    )
   const {
     files = findMediaInput(model) ? '**/*' : '*',
-    collected: _collected,
     labelsFrom: _labels,
     ...dataset
   } = found?.settings ?? {}
-  const settings = DatasetConfiguration.parse({
-    labelColumns: [],
-    ...dataset,
-    ...own,
-    // Only the manifest has the longest gap that a window may span.
-    ...(own.window && { window: { ...dataset.window, ...own.window } }),
-    ...(isDirectory ? { path: join(resolve(path), files), files } : { path: resolve(path) }),
-    unlabeled: true,
-  })
+  const location = isDirectory ? { path: join(resolve(path), files), files } : { path: resolve(path) }
+  const { collected: _collected, ...settings } = resolveSettings(model, location, found && dataset)
   return { settings, campaigns: found?.campaigns ?? [] }
 }
 

@@ -30,7 +30,7 @@ import { IsolatedLoader } from './runtime/loader.ts'
 import { MediaDecoder } from './media/decoder.ts'
 import { AgentMetrics } from './monitoring/metrics.ts'
 import { ModelStore } from './store/store.ts'
-import type { ModelName, TrustedKeys } from './store/verify.ts'
+import { type ModelName, modelKey, type TrustedKeys } from './store/verify.ts'
 import { TfliteFiles } from './store/tflite-files.ts'
 import { createInferenceApi } from './http/api.ts'
 import { createPort, type Port } from './http/listener.ts'
@@ -46,6 +46,7 @@ import type { ServerContext } from './install/shadow-models.ts'
 import { ShadowTrials } from './install/shadow-trials.ts'
 import type { VersionGuard } from './install/version-guard.ts'
 import { listenForCollector } from './http/collector-socket.ts'
+import { readSettings } from './store/serving-settings.ts'
 
 export interface ServerOptions {
   readonly keys: TrustedKeys
@@ -142,6 +143,8 @@ export async function withServer<Outcome>(
     await close()
   }
   catalog.expect(await listDatedModels(store))
+  for (const model of await store.models())
+    catalog.conversions.set(modelKey(model), (await readSettings(store, model)).conversions ?? '')
   if (options.required) catalog.require(options.required)
   const { port, reloading } = await createApiPort(options, context)
   if (!predecessor) await port.listen()

@@ -51,6 +51,7 @@ export const DesiredState = z.object({
       threads: z.int().min(1).optional(),
       createdUnixMs: z.number().optional(),
       driftPeriodSeconds: z.int().min(1).optional(),
+      conversions: z.string().optional(),
     }),
   ),
   failures: z.array(z.object({ digest: z.string(), reason: z.string(), message: z.string() })),

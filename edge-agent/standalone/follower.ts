@@ -13,6 +13,7 @@ import { syncOnce } from '../model-server/sync-server.ts'
 import { download, pruneDownloads } from './downloads.ts'
 import { type Offer, OfferRejectedError, type Source } from './source.ts'
 import type { Failure, Status } from './status.ts'
+import { ANY_CONVERSIONS } from '../model-server/store/serving-settings.ts'
 
 export interface FollowerOptions {
   readonly source: Source
@@ -111,7 +112,7 @@ export class Follower {
 
   async #sync({ version, manifest, mayDowngrade }: Offer, failures: DesiredState['failures']) {
     const { model, threads, signal } = this.#options
-    const models = [{ ...model, version, manifest, mayDowngrade, threads }]
+    const models = [{ ...model, version, manifest, mayDowngrade, threads, conversions: ANY_CONVERSIONS }]
     return await syncOnce(this.#context, { models, failures }, signal)
   }
 

@@ -110,6 +110,7 @@ export class Fleet {
         handling,
         threads,
         driftPeriodSeconds,
+        conversions: model.plan.conversions?.digests[node],
         createdUnixMs: model.createdUnixMs,
       }
       if (!target.upcoming || model.agents.of(node).record?.digest !== version.digest) return [desired]

@@ -52,7 +52,7 @@ export interface ModelsContext extends ManifestsContext {
 
 const IMMUTABLE_FIELDS = ['namespace', 'name'] as const
 /** The fields of a plan that agents get. */
-const AGENT_FIELDS = ['threads', 'createdUnixMs', 'driftPeriodSeconds', 'agentImages'] as const
+const AGENT_FIELDS = ['threads', 'createdUnixMs', 'driftPeriodSeconds', 'agentImages', 'conversions'] as const
 
 export class Models {
   readonly recovery: Recovery
@@ -272,7 +272,9 @@ export class Models {
     if (change !== undefined) throw new RequestError('conflict', 'PlanImmutable', change)
     assertUnchanged(`model ${plan.uid}`, IMMUTABLE_FIELDS, model.plan, plan)
     const { servingNodes: before } = model.plan
-    const affectsAgents = AGENT_FIELDS.some((field) => model.plan[field] !== plan[field])
+    const affectsAgents = AGENT_FIELDS.some(
+      (field) => JSON.stringify(model.plan[field]) !== JSON.stringify(plan[field]),
+    )
     await prepareForSource(model, plan)
     await model.savePlan(plan)
     const moved = this.#context.fleet.setServingNodes(model, before, plan.servingNodes)

@@ -17,7 +17,7 @@ import type { Deletions } from '../recovery/deletions.ts'
 export interface Publication
   extends
     Pick<VersionRecord, 'rounding' | 'coverage' | 'checks'>,
-    Pick<PublishParts, 'type' | 'formResults' | 'classWeights'> {
+    Pick<PublishParts, 'type' | 'formResults' | 'classWeights' | 'reading'> {
   readonly campaign: string
   readonly round: number
   readonly baseVersion: number
@@ -132,6 +132,7 @@ export function toPublishParts(blobs: PublisherContext['blobs'], publication: Pu
     parameters: blobs.path(publication.parametersDigest),
     anomalyThreshold: publication.anomalyThreshold,
     classWeights: publication.classWeights,
+    reading: publication.reading,
     formResults: publication.formResults,
   }
 }

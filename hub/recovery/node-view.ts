@@ -139,8 +139,9 @@ function pickSettings({
   threads,
   createdUnixMs,
   driftPeriodSeconds,
+  conversions,
 }: Partial<Desired> = {}): Partial<Desired> {
-  return { threads, createdUnixMs, driftPeriodSeconds }
+  return { threads, createdUnixMs, driftPeriodSeconds, conversions }
 }
 
 function keepInstalled(

@@ -188,6 +188,7 @@ function isLong(value: unknown, type: 'int64' | 'uint64'): boolean {
 }
 
 function formatValue(value: unknown): string {
+  if (typeof value === 'number') return String(value)
   return Array.isArray(value) ? 'a list' : JSON.stringify(value).slice(0, 40)
 }
 

@@ -41,13 +41,20 @@ export interface TensorValue {
   readonly data: TensorData
 }
 
+export type InputColumn = DescribedColumn & {
+  /** The values that stand for a missing one in a tensor. */
+  readonly missing?: readonly (string | number)[]
+  /** Set if a category that the model does not know counts as missing. */
+  readonly whenUnknown?: 'Missing'
+}
+
 /** A model input or output. Dynamic dimensions are -1. */
 export interface TensorDescription {
   readonly name: string
   readonly type: ElementType
   readonly shape: readonly number[]
   /** The input's columns, in order; absent if the model has no column metadata. */
-  readonly columns?: readonly DescribedColumn[] | undefined
+  readonly columns?: readonly InputColumn[] | undefined
   /** Set if a sample spans several rows. */
   readonly window?: WindowShape | undefined
 }
@@ -56,15 +63,15 @@ export interface TensorDescription {
 export function findColumn(
   element: number,
   { columns = [], window }: Pick<TensorDescription, 'columns' | 'window'>,
-): DescribedColumn | undefined {
+): InputColumn | undefined {
   const row = listRowColumns(columns)
   const offset = element % (row.length * (window?.rows ?? 1))
   return row[getColumnIndex(offset, row.length, window)]
 }
 
 /** Returns the column of each value in a row. An array column is listed once per element. */
-export const listRowColumns = memoize((columns: readonly DescribedColumn[]): readonly DescribedColumn[] =>
-  columns.flatMap((column) => new Array<DescribedColumn>(column.size ?? 1).fill(column)),
+export const listRowColumns = memoize((columns: readonly InputColumn[]): readonly InputColumn[] =>
+  columns.flatMap((column) => new Array<InputColumn>(column.size ?? 1).fill(column)),
 )
 
 export interface ModelInterface {
@@ -72,4 +79,6 @@ export interface ModelInterface {
   readonly outputs: readonly TensorDescription[]
   /** Column and class metadata, if the model has any. */
   readonly data?: DataDescription | undefined
+  /** The output from which the class and its probabilities are derived. */
+  readonly classOutput?: string | undefined
 }

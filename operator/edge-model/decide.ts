@@ -17,6 +17,7 @@ import { hasAgentInGracePeriod } from './agent-summary.ts'
 import { isRolloutUnreported } from './staged-rollout.ts'
 import { isImportPending } from './source.ts'
 import { buildStatus } from './status.ts'
+import { planConversions } from './conversions.ts'
 
 /** Phases that need no polling: only an external change can end them. */
 const SETTLED_PHASES = ['Ready', 'Refused', 'RolledBack']
@@ -75,7 +76,7 @@ function buildSourcePlan({ source, promotion }: EdgeModel['spec']) {
 }
 
 function buildModelPlan(
-  { model, oldAgents }: Observation,
+  { model, oldAgents, profiles = [] }: Observation,
   serving: readonly NodeView[],
   status: EdgeModelStatus,
 ): ModelPlan {
@@ -94,6 +95,7 @@ function buildModelPlan(
     ...buildSourcePlan(model.spec),
     servingNodes,
     ...(old.length > 0 && { agentImages: { releases: Object.fromEntries(old) } }),
+    ...planConversions(model, profiles, serving),
     data: serializeDataSpec(model.spec),
     history: serializeHistory(model, status),
     ...(rollout && { rollout }),

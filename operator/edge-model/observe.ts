@@ -13,7 +13,7 @@ import type { CampaignView, ConflictingModel, Observation } from './types.ts'
 import { hasNameConflict } from './name-conflict.ts'
 import { listServers } from '../runtime/sites.ts'
 
-export interface Sources extends Pick<Caches, 'models' | 'campaigns' | 'nodes' | 'ownPods'> {
+export interface Sources extends Pick<Caches, 'models' | 'campaigns' | 'profiles' | 'nodes' | 'ownPods'> {
   hub: HubClient
   /** The agents' memory limit. Default: that of the chart. */
   agentLimitBytes?: number | undefined
@@ -55,6 +55,9 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
       )
       .map((campaign) => toCampaign(campaign)),
     conflictingModels,
+    profiles: sources.profiles
+      .list(({ metadata }) => metadata.namespace === model.namespace)
+      .map(({ spec }) => spec),
     agentPods: indexAgentPods(sources.ownPods),
     oldAgents: findOldAgents(sources.ownPods, sources.edgeImage),
     agentLimitBytes: sources.agentLimitBytes,

@@ -5,6 +5,7 @@ import type { AgentPods } from '../runtime/system-pods.ts'
 import type { Applied } from '#operator/kube/types.ts'
 import type { EdgeModel, FederatedRound, NodeView } from '../runtime/types.ts'
 import type { FederatedRoundResource } from '../runtime/custom-resources.ts'
+import type { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 
 export interface CampaignView extends Pick<
   FederatedRound,
@@ -34,6 +35,8 @@ export interface Observation {
   guaranteedCampaigns?: readonly Pick<CampaignView, 'spec'>[]
   /** Other EdgeModels whose serving name collides with this model's short or qualified name. */
   conflictingModels?: readonly ConflictingModel[]
+  /** The DeviceProfiles in the model's namespace. */
+  profiles?: readonly DeviceProfileSpec[]
   agentPods: AgentPods
   /** By node, the release in the image of each agent that may be too old. */
   oldAgents?: ReadonlyMap<string, string>

@@ -18,6 +18,7 @@ import type { Observation } from './types.ts'
 import { getPodName } from './participants/participants.ts'
 import { getEvaluators, listVacantProfiles, findNode } from './participants/pool.ts'
 import { needsFacts } from './planner/facts.ts'
+import { planReading } from './reading.ts'
 
 export interface PlanParts {
   round: RoundPlan | undefined
@@ -36,6 +37,7 @@ export function buildCampaignPlan(observed: Observation, parts: PlanParts): Camp
   const evaluators = new Set(getEvaluators(observed).map(({ node }) => node.name))
   const { chooseRound = false, mustImprove = false } = campaign.spec.evaluators ?? {}
   const { offlineSeconds } = campaign.spec.completion
+  const reading = planReading(observed)
   const old = findOldPods(observed, parts.tiers)
   const describe = (node: string): Participant => ({ ...buildParticipant(observed, node), ...old.get(node) })
   return {
@@ -62,6 +64,7 @@ export function buildCampaignPlan(observed: Observation, parts: PlanParts): Camp
     tiers: parts.tiers,
     lateUpdates: LATE_UPDATES[campaign.spec.lateUpdates],
     revision: getRevision(observed),
+    ...(reading !== undefined && { reading }),
     ...planNeed(NEW_FIELDS.training, {
       campaign: campaign.spec,
       model: observed.model?.spec,

@@ -80,12 +80,15 @@ export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
       queues.profiles.addAfter(change.key, affectsOthers(change) ? 0 : BATCH_DELAY_MS)
       checkTwins(queues, change)
       const { namespace, name } = change.object.metadata
-      if (affectsOthers(change))
-        wakeCampaigns(
-          caches,
-          queues,
-          ({ metadata, spec }) => metadata.namespace === namespace && listProfileNames(spec).includes(name),
-        )
+      if (!affectsOthers(change)) return
+      wakeCampaigns(
+        caches,
+        queues,
+        ({ metadata, spec }) => metadata.namespace === namespace && listProfileNames(spec).includes(name),
+      )
+      // A model's plan lists the conversions of its nodes' profiles.
+      for (const { metadata } of caches.models.values())
+        if (metadata.namespace === namespace) queues.models.add(toKey(metadata))
     }),
     caches.nodes.subscribe((change) => {
       wakeOnNode(caches, queues, change)

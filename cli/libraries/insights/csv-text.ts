@@ -2,7 +2,8 @@
 import { sanitize } from './sanitize.ts'
 
 const PLAIN = /^\w[\w .:/-]*$/
-const NEGATIVE = /^-(?:\d+(?:[.,]\d*)?|[.,]\d+)(?:e[-+]?\d+)?$/i
+/** A signed number or a lone sign, such as the class +1, is no formula. */
+const SIGNED = /^[-+](?:(?:\d+(?:[.,]\d*)?|[.,]\d+)(?:e[-+]?\d+)?)?$/i
 
 /** Tabs, line breaks and the marks of right-to-left text may be part of an ID. */
 const CHECKED = /[^\t\n\r\p{Bidi_Control}]+/gu
@@ -14,7 +15,7 @@ const CHECKED = /[^\t\n\r\p{Bidi_Control}]+/gu
 export function formatText(cell: string): string {
   if (PLAIN.test(cell)) return cell
   const printable = cell.replaceAll(CHECKED, sanitize)
-  const text = NEGATIVE.test(cell)
+  const text = SIGNED.test(cell)
     ? cell
     : printable.replaceAll(/(^|[;\t\n\r])(?=(?:[^\S\t\n\r]|")*[-=+@－＝＋＠])/g, "$1'")
   return /[",;\t\n\r]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text

@@ -1,28 +1,27 @@
-// Serves the Open Inference Protocol v2 over REST, with the "binary_tensor_data" extension. No route needs the hub.
+// Serves the Open Inference Protocol v2 over REST, with the "binary_tensor_data" extension, and the routes of
+// KServe's first protocol for records. No route needs the hub.
 import { type Context, type Handler, Hono } from 'hono'
 
 import { getWeightsPath, isWeightsOnly } from '#federation/artifact/model-format.ts'
+import { qualifiedName } from '#federation/model-name.ts'
 import { memoryLimit } from '#util/process/memory.ts'
-import type { QuantizedPort } from '#training/tflite/quantized/record.ts'
 
 import type { BearerTokens } from './bearer-tokens.ts'
 import type { Catalog, ActiveModel } from '../install/catalog.ts'
-import { getClassNames } from '#answers/outputs/class-names.ts'
 import { Feedback, scoreFeedback } from './feedback.ts'
 import { HttpError } from './errors.ts'
 import { infer } from './inference.ts'
 import type { MediaDecoder } from '../media/decoder.ts'
-import { describeMediaInput, findMediaInput } from '../media/media-input.ts'
 import type { AgentMetrics } from '../monitoring/metrics.ts'
-import type { TensorDescription } from '#answers/tensors.ts'
 import { InferenceError } from '../runtime/model-thread.ts'
 import { PredictionCache } from './prediction-cache.ts'
 import { parseJson, readBody, reserveForJson } from './request-body.ts'
 import { RequestBudget, type Reservation } from './request-budget.ts'
 import { discardBody, withReservation } from './reservation.ts'
 import type { CompletedInference } from '../monitoring/shadow-runner.ts'
-import { InvalidTensorError, DATATYPES } from '#answers/json-tensors.ts'
+import { InvalidTensorError } from '#answers/json-tensors.ts'
 import { createTfliteHandler, TFLITE_PATH, type TfliteDownloads } from './tflite-downloads.ts'
+import { toMetadata } from './metadata.ts'
 
 /** Error messages are truncated, because they may quote arbitrarily long names from the request. */
 const MAX_ERROR_LENGTH = 4096
@@ -80,15 +79,16 @@ export function createInferenceApi(options: OpenInferenceOptions): Hono {
   for (const path of ['/v2/models/:name', '/v2/models/:name/versions/:version']) {
     get(path, (c) => {
       const model = resolveModel(c, options)
-      return c.json(isWeightsOnly(model.manifest) ? toWeightsMetadata(model) : toModelMetadata(model))
+      return c.json(toMetadata(model))
     })
-    get(`${path}/ready`, (c) => {
-      const { manifest, thread } = resolveModel(c, options)
-      return c.json({ name: manifest.name, ready: thread.alive }, thread.alive ? 200 : 503)
-    })
+    get(`${path}/ready`, (c) => reportReadiness(c, options))
     app.post(`${path}/infer`, async (c) => await handleInference(c, context))
     app.all(`${path}/infer`, methodNotAllowed('POST'))
   }
+  get('/v1/models', (c) => c.json({ models: catalog.names().map(qualifiedName) }))
+  app.post('/v1/models/:name{[^/]+:predict}', async (c) => await handleInference(c, context))
+  app.all('/v1/models/:name{[^/]+:predict}', methodNotAllowed('POST'))
+  get('/v1/models/:name', (c) => reportReadiness(c, options))
   get(
     TFLITE_PATH,
     createTfliteHandler(options.tfliteDownloads, (c) => resolveModel(c, options)),
@@ -135,7 +135,7 @@ function authenticate(c: Context, { tokens, metrics }: OpenInferenceOptions): vo
 }
 
 function resolveModel(c: Context, { catalog, started, admits }: OpenInferenceOptions): ActiveModel {
-  const path = c.req.param('name') ?? ''
+  const path = c.req.param('name')?.replace(/:predict$/, '') ?? ''
   const lookup = catalog.find(path)
   if (lookup.kind === 'missing' && !started())
     throw new HttpError(503, 'the agent is still loading its models')
@@ -154,6 +154,11 @@ function resolveModel(c: Context, { catalog, started, admits }: OpenInferenceOpt
   return lookup.serving
 }
 
+function reportReadiness(c: Context, options: OpenInferenceOptions): Response {
+  const { manifest, thread } = resolveModel(c, options)
+  return c.json({ name: manifest.name, ready: thread.alive }, thread.alive ? 200 : 503)
+}
+
 /** Responds with 400, as KServe and Triton do for a request that a model cannot take. A retry would not help. */
 function assertHasGraph({ manifest }: ActiveModel): void {
   if (!isWeightsOnly(manifest)) return
@@ -164,70 +169,12 @@ function assertHasGraph({ manifest }: ActiveModel): void {
   )
 }
 
-function toWeightsMetadata({ manifest }: ActiveModel) {
-  const { name, version, format, model } = manifest
-  const parameters = { path: getWeightsPath(manifest), digest: model.digest }
-  return { name, versions: [String(version)], platform: format, inputs: [], outputs: [], parameters }
-}
-
-function toModelMetadata({ manifest, thread, personal }: ActiveModel) {
-  const { inputs, outputs, data = {}, quantization, placeholders } = thread.description
-  const media = findMediaInput(thread.description)
-  const parameters = {
-    classes: getClassNames(data),
-    class_weights: data.classWeights,
-    anomaly: data.anomaly && true,
-    anomaly_threshold: data.anomaly?.threshold,
-    steps: data.steps,
-    holds: data.holds,
-    quantization: quantization?.kind,
-    personalized: personal && personal.round > 0,
-    // A campaign has learned its scales, whatever their values are.
-    placeholders: manifest.campaign ? undefined : placeholders,
-  }
-  return {
-    name: manifest.name,
-    versions: [String(manifest.version)],
-    platform: 'onnxruntime_onnx',
-    inputs: inputs.map((input) =>
-      tensorMetadata(
-        input,
-        quantization?.inputs,
-        media?.name === input.name ? describeMediaInput(media) : undefined,
-      ),
-    ),
-    outputs: outputs.map((output) => tensorMetadata(output, quantization?.outputs)),
-    ...(Object.values(parameters).some((value) => value !== undefined) && { parameters }),
-  }
-}
-
-/** Non-standard fields go under `parameters`, as the protocol requires. */
-function tensorMetadata(
-  { name, type, shape, columns, window }: TensorDescription,
-  ports: readonly QuantizedPort[] = [],
-  media?: object,
-) {
-  const port = ports.find((each) => each.name === name && each.scale !== undefined)
-  const content = media ?? (columns && { columns, window })
-  const stored = port && {
-    tflite_type: port.type,
-    tflite_scale: port.scale,
-    tflite_zero_point: port.zeroPoint,
-  }
-  return {
-    name,
-    datatype: DATATYPES[type],
-    shape,
-    ...((content ?? stored) && { parameters: { ...content, ...stored } }),
-  }
-}
-
 async function handleInference(c: Context, context: ApiContext): Promise<Response> {
   const { catalog, metrics, budget, cache, decoder, onInference, maximumBodyBytes: maximumBytes } = context
   const serving = resolveModel(c, context)
   const finish = metrics.startInference(serving.manifest)
   const handle = async (memory: Reservation) =>
-    await infer(c, { serving, counts: catalog.counts, cache, decoder, onInference, maximumBytes, memory })
+    await infer(c, { serving, catalog, cache, decoder, onInference, maximumBytes, memory })
   try {
     assertHasGraph(serving)
     const response = await serving.thread.inUse(async () => await withReservation(c, budget, handle))

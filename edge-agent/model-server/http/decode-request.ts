@@ -1,4 +1,5 @@
 // Turns a request's body into the model's input tensors, whether it holds tensors, table columns or files.
+// Records are passed on, because each of them may fail on its own.
 import { randomUUID } from 'node:crypto'
 
 import type { Context } from 'hono'
@@ -14,12 +15,13 @@ import { findBatchMismatch } from '../runtime/input-checks.ts'
 import type { ModelDescription } from '../runtime/messages.ts'
 import type { TensorDescription, TensorValue } from '#answers/tensors.ts'
 import { fromBinary } from './binary-tensors.ts'
-import { hasClassNames, NO_THRESHOLD, PREDICT } from '#answers/outputs/class-names.ts'
+import { hasClassNames, listDerivedOutputs, NO_THRESHOLD, PREDICT } from '#answers/outputs/class-names.ts'
 import { HttpError, warn } from './errors.ts'
 import {
   type InferenceRequest,
   MAX_ID_LENGTH,
   parseInferenceRequest,
+  type RecordsRequest,
   type RequestTensor,
 } from './inference-request.ts'
 import { DATATYPES, fromJson, InvalidTensorError } from '#answers/json-tensors.ts'
@@ -27,13 +29,16 @@ import { countPaddedValues } from './padded-lists.ts'
 import { type BodyLimits, readBody } from './request-body.ts'
 import type { Reservation } from './request-budget.ts'
 import type { TableInput } from './table-columns.ts'
-import { checkCategories, detectTableInputs, fromTable } from './table-request.ts'
+import { detectTableInputs, fromTable } from './table-request.ts'
+import { replaceCodes } from '#answers/inputs/codes.ts'
 
 /** Heap needed to convert a table, in addition to the parsed JSON. */
 const BYTES_PER_CELL = 48
 const BYTES_PER_ROW = 64
 /** The worst case is an empty string: it takes 4 bytes on the wire, but a whole slot of a growing array. */
 const MEMORY_PER_STRING_BYTE = 8
+
+const REPLACED = 'missing codes or unknown categories were read as missing values'
 
 export interface DecodeContext extends BodyLimits {
   readonly serving: ActiveModel
@@ -57,7 +62,10 @@ interface FileRequest extends DecodedRequest {
   readonly media: MediaInput
 }
 
-export async function decodeRequest(c: Context, context: DecodeContext): Promise<DecodedRequest> {
+export async function decodeRequest(
+  c: Context,
+  context: DecodeContext,
+): Promise<DecodedRequest | RecordsRequest> {
   const request = parseBody(c, await readBody(c, context), context)
   if (!('media' in request)) return request
   const expected = context.serving.thread.description.inputs
@@ -78,7 +86,11 @@ function combineInputs(
 }
 
 /** Synchronous, so that only one request at a time holds parsed JSON. */
-function parseBody(c: Context, body: Buffer, context: DecodeContext): DecodedRequest | FileRequest {
+function parseBody(
+  c: Context,
+  body: Buffer,
+  context: DecodeContext,
+): DecodedRequest | FileRequest | RecordsRequest {
   const { description } = context.serving.thread
   const { memory } = context
   const media = findMediaInput(description)
@@ -90,7 +102,9 @@ function parseBody(c: Context, body: Buffer, context: DecodeContext): DecodedReq
     const inputs = toInputTensors(c, bare.tensors, others, memory)
     return { id, outputs, binary: false, names, media, files: bare.files, inputs, isBare: true }
   }
-  const { id, outputs, binary, inputs: given } = parseInferenceRequest(c, body, description.inputs, memory)
+  const parsed = parseInferenceRequest(c, body, description.inputs, memory)
+  if ('records' in parsed) return parsed
+  const { id, outputs, binary, inputs: given } = parsed
   const found = media && findTensorFiles(given, media, others)
   const inputs = toInputTensors(c, found?.tensors ?? given, found ? others : description.inputs, memory)
   const request = { id, outputs, binary, inputs, names: resolveOutputNames(outputs, description) }
@@ -125,6 +139,18 @@ async function decodeFiles(
 
 function toInputTensors(
   c: Context,
+  given: readonly RequestTensor[],
+  expected: readonly TensorDescription[],
+  memory: Reservation,
+): TensorValue[] {
+  const inputs = buildTensors(c, given, expected, memory)
+  for (const [index, input] of expected.entries())
+    if (replaceCodes(inputs[index] as TensorValue, input)) warn(c, REPLACED)
+  return inputs
+}
+
+function buildTensors(
+  c: Context,
   inputs: readonly RequestTensor[],
   expected: readonly TensorDescription[],
   memory: Reservation,
@@ -141,7 +167,10 @@ function toInputTensors(
   reserveForTable(columns, table, memory)
   const onCut = () => warn(c, "a list is longer than the model's input; only its start was used")
   return combineInputs(
-    [...fromTable(columns, table, onCut), ...toOwnTensors(inputs.filter(isOwn), own)],
+    [
+      ...fromTable(columns, table, { onCut, onReplaced: () => warn(c, REPLACED) }),
+      ...toOwnTensors(inputs.filter(isOwn), own),
+    ],
     expected,
   )
 }
@@ -175,12 +204,9 @@ function toOwnTensors(
     const given = inputs.find(({ name }) => name === description.name)
     if (!given) throw new InvalidTensorError(`input ${description.name} is missing; the model needs ${known}`)
     const { data } = given
-    const tensor =
-      data instanceof Uint8Array
-        ? fromBinary({ ...given, data }, description)
-        : fromJson({ ...given, data }, description)
-    checkCategories(tensor, description)
-    return tensor
+    return data instanceof Uint8Array
+      ? fromBinary({ ...given, data }, description)
+      : fromJson({ ...given, data }, description)
   })
 }
 
@@ -196,7 +222,7 @@ function countElements({ shape, data }: RequestTensor): number {
 function resolveOutputNames(outputs: InferenceRequest['outputs'], description: ModelDescription): string[] {
   const names = [...outputs.keys()]
   const known = description.outputs.map(({ name }) => name)
-  if (hasClassNames(description)) known.push(PREDICT)
+  known.push(...listDerivedOutputs(description))
   const { anomaly } = description.data ?? {}
   if (anomaly && anomaly.threshold === undefined && names.includes(PREDICT) && hasClassNames(description))
     throw new InvalidTensorError(

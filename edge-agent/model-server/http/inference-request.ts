@@ -1,4 +1,4 @@
-// Parses an inference request: JSON with inline tensors, or JSON followed by binary tensors.
+// Parses an inference request: JSON with records or inline tensors, or JSON followed by binary tensors.
 import { randomUUID } from 'node:crypto'
 
 import type { Context } from 'hono'
@@ -7,9 +7,18 @@ import * as z from 'zod'
 import { HttpError, warn } from './errors.ts'
 import { hasLongInteger, quoteLongIntegers } from '#answers/long-integers.ts'
 import { ELEMENT_ARRAYS, type TensorDescription } from '#answers/tensors.ts'
-import { AnyArray, boundedArray, findPlainJsonEnd, parseJson, reserveForJson } from './request-body.ts'
+import {
+  AnyArray,
+  boundedArray,
+  decodeJson,
+  EXAMPLE,
+  findPlainJsonEnd,
+  reserveForJson,
+  validate,
+} from './request-body.ts'
 import type { Reservation } from './request-budget.ts'
 import { DATATYPES } from '#answers/json-tensors.ts'
+import { parseLenientJson } from '#data-readers/formats/json/parse.ts'
 
 /** Header with the JSON's length in bytes, when binary tensors follow it. */
 export const JSON_LENGTH = 'Inference-Header-Content-Length'
@@ -36,6 +45,13 @@ const InferRequest = z.object({
   outputs: boundedArray(z.object({ name: z.string(), parameters }), 64).nullish(),
 })
 
+const Records = z.object({ id: z.string().max(MAX_ID_LENGTH).nullish(), instances: AnyArray })
+
+export interface RecordsRequest {
+  readonly id: string
+  readonly records: readonly unknown[]
+}
+
 export interface RequestTensor {
   readonly name: string
   readonly shape: readonly number[]
@@ -60,13 +76,30 @@ export function parseInferenceRequest(
   body: Buffer,
   modelInputs: readonly TensorDescription[],
   memory: Reservation,
-): InferenceRequest {
+): InferenceRequest | RecordsRequest {
   const length = readJsonLength(c, body)
   memory.add(body.byteLength - length)
   if (length === 0 && body.byteLength > 0) return parseRawRequest(body, modelInputs)
   const json = body.subarray(0, length)
   reserveForJson(json, memory)
-  const request = parseJson(c, json, InferRequest)
+  const value = decodeJson(c, json)
+  const { inputs: tensors, instances } = (value ?? {}) as Record<string, unknown>
+  if ((tensors === undefined) === (instances === undefined))
+    throw new HttpError(400, `send either ${EXAMPLE}`)
+  if (instances === undefined) return parseTensors(c, validate(value, InferRequest), { body, length }, memory)
+  const { id, instances: records } = validate(value, Records)
+  if (Object.keys(value as object).some((key) => !(key in Records.shape)))
+    warn(c, 'fields other than id and instances were ignored')
+  return { id: id ?? randomUUID(), records }
+}
+
+function parseTensors(
+  c: Context,
+  request: z.infer<typeof InferRequest>,
+  { body, length }: { readonly body: Buffer; readonly length: number },
+  memory: Reservation,
+): InferenceRequest {
+  const json = body.subarray(0, length)
   const binary = readFlag(c, request.parameters, 'binary_data_output') ?? false
   const outputs = (request.outputs ?? []).map(({ name, parameters }) => {
     for (const unsupported of ['classification', 'shared_memory_region'])
@@ -121,7 +154,7 @@ function withLongIntegers(inputs: Input[], json: Uint8Array, memory: Reservation
   if (!inputs.some(losesDigits)) return inputs
   reserveForJson(json, memory, 2)
   const text = new TextDecoder().decode(json)
-  const exact = InferRequest.parse(JSON.parse(quoteLongIntegers(text))).inputs
+  const exact = InferRequest.parse(parseLenientJson(quoteLongIntegers(text))).inputs
   return inputs.map((input, index) => (losesDigits(input) ? { ...input, data: exact[index]?.data } : input))
 }
 

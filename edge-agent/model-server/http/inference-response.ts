@@ -75,6 +75,16 @@ export function respond(
   return new Response(body, { headers })
 }
 
+/** @param predictions a JSON array */
+export function respondWithRecords(
+  id: string,
+  { name, version }: Result['manifest'],
+  predictions: string,
+): Response {
+  const head = toOpenJsonObject({ model_name: name, model_version: String(version), id })
+  return toJsonResponse(`${head},"predictions":${predictions}}`)
+}
+
 /** c.body() would build a Headers object, which is slow. Hono still adds the request's warnings. */
 function toJsonResponse(body: string | Buffer<ArrayBuffer>): Response {
   return new Response(body, { headers: { 'content-type': 'application/json' } })

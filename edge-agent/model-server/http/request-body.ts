@@ -6,6 +6,7 @@ import type { HttpBindings } from '@hono/node-server'
 import type { Context } from 'hono'
 import * as z from 'zod'
 
+import { parseLenientJson } from '#data-readers/formats/json/parse.ts'
 import { sniffFormat } from '#data-readers/media/sniff.ts'
 
 import { HttpError, warn } from './errors.ts'
@@ -14,6 +15,8 @@ import type { Reservation } from './request-budget.ts'
 
 /** Generous: tensors have at most 16 dimensions. */
 const MAX_DEPTH = 1024
+export const EXAMPLE = '{"instances": [{"column": value, ...}]} for records, or {"inputs": [...]} for tensors'
+const OPEN_BRACE = 0x7b
 const EMPTY = Buffer.alloc(0)
 const UTF8 = new TextDecoder()
 const DECOMPRESSORS = { gzip: createGunzip, deflate: createInflate }
@@ -139,7 +142,10 @@ function tooLarge(what: string, maximumBytes: number): HttpError {
 export function findPlainJsonEnd(body: Buffer): number | undefined {
   if (!/^\s*(\{|$)/.test(body.toString('utf8', 0, 64))) return undefined
   const { end, isClosed } = measureJson(body)
-  const isPlain = isClosed && body.subarray(end).every((byte) => byte <= 0x20) && body.includes('"inputs"')
+  const isPlain =
+    isClosed &&
+    body.subarray(end).every((byte) => byte <= 0x20) &&
+    (body.includes('"inputs"') || body.includes('"instances"'))
   return isPlain ? end : undefined
 }
 
@@ -157,27 +163,30 @@ export function parseJson<Schema extends z.ZodType>(
   json: Uint8Array,
   schema: Schema,
 ): z.output<Schema> {
-  const result = schema.safeParse(decodeJson(c, json))
-  if (result.success) return result.data
-  const issue = result.error.issues[0]
-  throw new HttpError(400, `${issue?.path.join('.') ?? ''}: ${issue?.message ?? 'malformed'}`)
+  return validate(decodeJson(c, json), schema)
 }
 
-function decodeJson(c: Context, json: Uint8Array): unknown {
-  try {
-    return JSON.parse(UTF8.decode(json))
-  } catch {
-    const type = c.req.header('Content-Type')?.toLowerCase()
-    const hint = explainFile(json)
-    if (type === undefined || MAY_BE_JSON.test(type))
-      throw new HttpError(400, `the request body is not JSON${hint}`)
-    throw new HttpError(415, `Content-Type ${type} is not supported; send application/json${hint}`)
-  }
+export function validate<Schema extends z.ZodType>(value: unknown, schema: Schema): z.output<Schema> {
+  const result = schema.safeParse(value)
+  if (result.success) return result.data
+  const issue = result.error.issues[0]
+  throw new HttpError(400, `${issue?.path.join('.') || 'the request body'}: ${issue?.message ?? 'malformed'}`)
+}
+
+/** The caller must have reserved the memory. */
+export function decodeJson(c: Context, json: Uint8Array): unknown {
+  const value = parseLenientJson(UTF8.decode(json))
+  if (value !== undefined) return value
+  const type = c.req.header('Content-Type')?.toLowerCase()
+  const hint = explainFile(json)
+  if (type === undefined || MAY_BE_JSON.test(type))
+    throw new HttpError(400, `the request body is not JSON${hint}`)
+  throw new HttpError(415, `Content-Type ${type} is not supported; send application/json${hint}`)
 }
 
 function explainFile(body: Uint8Array): string {
   const format = sniffFormat(body)
-  if (!format) return ''
+  if (!format) return body[0] === OPEN_BRACE || body.length === 0 ? '' : `, such as ${EXAMPLE}`
   return `; a ${format.name} file can be sent only to infer, for an EdgeModel with spec.inputs[0].${format.kind}`
 }
 

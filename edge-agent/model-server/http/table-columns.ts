@@ -1,13 +1,12 @@
 // Works out how many values each column of a table request has per row. A column may be a whole array.
 import { product, sum } from '#util/sum.ts'
-import type { DescribedColumn } from '#training/data/data-description.ts'
 
-import type { TensorDescription } from '#answers/tensors.ts'
+import type { InputColumn, TensorDescription } from '#answers/tensors.ts'
 import type { RequestTensor } from './inference-request.ts'
 import { InvalidTensorError } from '#answers/json-tensors.ts'
 
 export interface TableInput extends TensorDescription {
-  readonly columns: readonly DescribedColumn[]
+  readonly columns: readonly InputColumn[]
 }
 
 /** A size that the model does not state follows from the input, or else from the shape of the column's tensor. */
@@ -18,7 +17,7 @@ export function resolveColumnSizes(
   const { name, columns, shape, window } = input
   const declared = columns.map(({ size }) => size ?? 1)
   const width = product(shape.slice(1)) / (window?.rows ?? 1)
-  const getShape = (column: DescribedColumn) => tensors.get(column.name)?.shape ?? []
+  const getShape = (column: InputColumn) => tensors.get(column.name)?.shape ?? []
   if (columns.length === 1 && !window) for (const only of columns) assertSameAxes(only, getShape(only), shape)
   if (sum(declared) === width || shape.slice(1).includes(-1)) return declared
   if (columns.length === 1 && !columns[0]?.padding) return [width]
@@ -30,11 +29,7 @@ export function resolveColumnSizes(
 }
 
 /** An image with its channels last would otherwise be read as one with its channels first. */
-function assertSameAxes(
-  column: DescribedColumn,
-  given: readonly number[],
-  expected: readonly number[],
-): void {
+function assertSameAxes(column: InputColumn, given: readonly number[], expected: readonly number[]): void {
   const [axes = [], wanted = []] = [given, expected].map((shape) =>
     shape.slice(1).filter((size) => size !== 1),
   )

@@ -1,15 +1,21 @@
 // Converts a table request to model inputs. KServe and MLServer clients send tables as one tensor per column.
 import { formatList } from '#util/text/shorten.ts'
-import type { DescribedColumn } from '#training/data/data-description.ts'
 
 import { Classes } from '#data-readers/table/classes.ts'
 import { isMissing } from '#data-readers/table/missing.ts'
 import { fromBinary } from './binary-tensors.ts'
 import type { RequestTensor } from './inference-request.ts'
-import { findColumn, type ElementType, type TensorDescription, type TensorValue } from '#answers/tensors.ts'
+import {
+  type ElementType,
+  type InputColumn,
+  type TensorDescription,
+  type TensorValue,
+} from '#answers/tensors.ts'
 import { InvalidTensorError, DATATYPES, flatten, fromJson } from '#answers/json-tensors.ts'
 import { needsPadding, padLists } from './padded-lists.ts'
 import { resolveColumnSizes, type TableInput } from './table-columns.ts'
+import { getCodes } from '#answers/inputs/codes.ts'
+import { memoize } from '#util/memoize.ts'
 
 type Cell = number | bigint | string | boolean
 
@@ -34,19 +40,26 @@ export function detectTableInputs(
   return known.filter((input) => columns.has(input.name) || !given.some((tensor) => isOwn(tensor, input)))
 }
 
-/** @param onCut called if a list is longer than the model's input */
+export interface TableEvents {
+  /** A list is longer than the model's input. */
+  readonly onCut?: () => void
+  /** A missing code or an unknown category counts as a missing value. */
+  readonly onReplaced?: () => void
+}
+
 export function fromTable(
   given: readonly RequestTensor[],
   inputs: readonly TableInput[],
-  onCut?: () => void,
+  events: TableEvents = {},
 ): TensorValue[] {
   const tensors = indexByColumn(given, inputs)
-  const padded = padColumns(tensors, inputs, onCut)
+  const padded = padColumns(tensors, inputs, events)
   const tables = inputs.map((input) => {
     const sizes = resolveColumnSizes(input, tensors)
     return input.columns.map((column, index) => ({
       column,
-      values: padded.get(column.name) ?? encodeColumn(tensors.get(column.name) as RequestTensor, column),
+      values:
+        padded.get(column.name) ?? encodeColumn(tensors.get(column.name) as RequestTensor, column, events),
       size: sizes[index] ?? 1,
       window: input.window?.rows ?? 1,
     }))
@@ -59,13 +72,13 @@ export function fromTable(
 function padColumns(
   tensors: ReadonlyMap<string, RequestTensor>,
   inputs: readonly TableInput[],
-  onCut: (() => void) | undefined,
+  events: TableEvents,
 ): Map<string, number[]> {
   const padded = new Map<string, number[]>()
-  const pad = (column: DescribedColumn) => {
-    const encode = (tensor: RequestTensor) => encodeColumn(tensor, column)
+  const pad = (column: InputColumn) => {
+    const encode = (tensor: RequestTensor) => encodeColumn(tensor, column, events)
     const lists = padLists(tensors.get(column.name) as RequestTensor, column, encode)
-    if (lists.lengths.some((length) => length > (column.size ?? 1))) onCut?.()
+    if (lists.lengths.some((length) => length > (column.size ?? 1))) events.onCut?.()
     padded.set(column.name, lists.values)
     return lists
   }
@@ -86,7 +99,7 @@ function padColumns(
 }
 
 interface EncodedColumn {
-  readonly column: DescribedColumn
+  readonly column: InputColumn
   readonly values: readonly number[]
   /** Values per row. */
   readonly size: number
@@ -170,17 +183,20 @@ function indexByColumn(
 
 export const formatNames = (names: readonly string[]): string => formatList(names, 20)
 
-const quoteName = (column: DescribedColumn | undefined): string => JSON.stringify(column?.name)
+const quoteName = (column: InputColumn | undefined): string => JSON.stringify(column?.name)
 
 /** Converts a column to numbers, using the training data's rules for category names and missing values. */
-function encodeColumn(given: RequestTensor, column: DescribedColumn): number[] {
-  const { categories, optional } = column
-  const classes = categories && new Classes(categories)
+function encodeColumn(given: RequestTensor, column: InputColumn, { onReplaced }: TableEvents): number[] {
+  const { categories, optional, whenUnknown } = column
+  const classes = categories && getClasses(categories)
   return readCells(given).map((cell, index) => {
-    const number = classes ? classes.get(String(cell ?? '')) : toNumber(cell)
+    const number = classes ? findCategory(String(cell ?? ''), classes, column) : toNumber(cell)
     if (number !== undefined) return number
     const isEmpty = isMissing(String(cell ?? ''))
-    if (isEmpty && optional) return NaN
+    if (optional && (isEmpty || whenUnknown || getCodes(column).has(String(cell)))) {
+      if (!isEmpty) onReplaced?.()
+      return NaN
+    }
     const where = `column ${quoteName(column)}: element ${index} is`
     if (isEmpty) throw new InvalidTensorError(`${where} missing, but the column is not optional`)
     const expected = categories ? `one of ${formatNames(categories)}` : 'a number'
@@ -189,6 +205,12 @@ function encodeColumn(given: RequestTensor, column: DescribedColumn): number[] {
     )
   })
 }
+
+const getClasses = memoize((categories: readonly string[]) => new Classes(categories))
+
+/** As in training, a long code near a known one is unknown if the column tolerates unknown values. */
+const findCategory = (text: string, classes: Classes, { whenUnknown }: InputColumn): number | undefined =>
+  whenUnknown && classes.isNeighbor(text) ? undefined : classes.get(text)
 
 function toNumber(cell: Cell | null): number | undefined {
   return cell === null || typeof cell === 'string' || Number.isNaN(cell) ? undefined : Number(cell)
@@ -215,18 +237,4 @@ function readCells(given: RequestTensor): (Cell | null)[] {
 function toCells({ type, data }: TensorValue): Cell[] {
   const elements = Array.from<Cell>(data)
   return type === 'bool' ? elements.map(Boolean) : elements
-}
-
-/** Checks that category indices are in range. An index out of range would silently match no category. */
-export function checkCategories({ data }: TensorValue, input: TensorDescription): void {
-  if (!input.columns?.some(({ categories }) => categories)) return
-  for (const [index, element] of data.entries()) {
-    const { name, categories, optional } = findColumn(index, input) ?? {}
-    const value = Number(element)
-    if (!categories || categories[value] !== undefined || (optional && Number.isNaN(value))) continue
-    const expected = `the index of one of its categories, from 0 to ${categories.length - 1}`
-    throw new InvalidTensorError(
-      `input ${input.name}: element ${index}, of column ${JSON.stringify(name)}, is ${value}; expected ${expected}`,
-    )
-  }
 }

@@ -65,7 +65,7 @@ describe('an anomaly detector', () => {
   it('lists its classes and threshold in its metadata', async () => {
     const metadata: unknown = await (await served.app.request('/v2/models/detector')).json()
     expect(metadata).toMatchObject({
-      outputs: [{ name: 'y' }, { name: 'anomaly_score' }],
+      outputs: [{ name: 'y' }, { name: 'anomaly_score' }, { name: 'predict' }],
       parameters: { classes: ['normal', 'anomaly'], anomaly: true, anomaly_threshold: 2 },
     })
   })

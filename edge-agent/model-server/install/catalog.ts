@@ -48,6 +48,8 @@ const NO_DETAILS: ReportDetails = { heldSinceUnixMs: 0, preparedVersion: 0, floo
 
 export class Catalog {
   readonly counts = new InferenceStats()
+  /** By model key, how this node's DeviceProfiles convert the model's columns. See NodeConversions in the protocol. */
+  readonly conversions = new Map<string, string>()
   readonly #drift: Drift | undefined
   readonly #keys: TrustedKeys | undefined
   readonly #entries = new Map<string, Entry>()
@@ -154,6 +156,7 @@ export class Catalog {
     this.#entries.delete(modelKey(model))
     this.#matches.clear()
     this.counts.forget(model)
+    this.conversions.delete(modelKey(model))
     this.#details.delete(modelKey(model))
     return entry?.serving
   }

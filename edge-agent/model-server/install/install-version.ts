@@ -44,6 +44,8 @@ export interface InstallTarget extends ModelIdentity, DatedModel {
   readonly threads?: number | undefined
   /** If absent, a day. */
   readonly driftPeriodSeconds?: number | undefined
+  /** See NodeConversions in the protocol. */
+  readonly conversions?: string | undefined
   /** Skips the downgrade check, for a caller that rejects replays itself. The fetcher cannot set it. */
   readonly mayDowngrade?: boolean
 }

@@ -11,9 +11,9 @@ import { saveCreationTimes } from '../store/creation-times.ts'
 import { readOverride } from '../store/local-override.ts'
 import { toRejection } from '../store/rejections.ts'
 import { prefetchUpcoming } from './prefetch.ts'
-import { applyThreads, storeThreads } from './serving-threads.ts'
+import { applyThreads, storeSettings } from './serving-threads.ts'
 import type { ActiveModel } from './catalog.ts'
-import type { ModelName } from '../store/verify.ts'
+import { type ModelName, modelKey } from '../store/verify.ts'
 
 /** Installs the desired models and removes the rest. Returns whether all desired versions are active or staged. */
 export async function installModels(
@@ -31,10 +31,11 @@ export async function installModels(
   for (const model of desired) {
     catalog.counts.setRules(model, model.rules)
     catalog.setDriftPeriod(model, model.driftPeriodSeconds)
+    catalog.conversions.set(modelKey(model), model.conversions ?? '')
   }
   let complete = true
   for (const model of desired) {
-    await storeThreads(context, model)
+    await storeSettings(context, model)
     complete = (await ensureInstalled(context, model, signal)) && complete
     await applyThreads(context, model, signal)
   }

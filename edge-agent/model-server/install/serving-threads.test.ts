@@ -7,7 +7,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 
 import { KEYS, publish } from '../../testing/published-models.ts'
 import { DEFAULT_LIMITS, ModelThread } from '../runtime/model-thread.ts'
-import { readThreads, writeThreads } from '../store/serving-settings.ts'
+import { readThreads, writeSettings } from '../store/serving-settings.ts'
 import { ModelStore } from '../store/store.ts'
 import { Catalog } from './catalog.ts'
 import { CrashLoopGuard } from './crash-loop-guard.ts'
@@ -102,6 +102,6 @@ it.skipIf(availableParallelism() < 2)(
 
 it('uses no more threads than the agent has CPUs', async () => {
   const { store } = start()
-  await writeThreads(store, wanted, 8)
+  await writeSettings(store, wanted, { threads: 8 })
   expect([await readThreads(store, wanted, 3), await readThreads(store, wanted, 16)]).toEqual([3, 8])
 })

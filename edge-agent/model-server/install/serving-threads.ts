@@ -5,7 +5,7 @@ import { backoffMs } from '#util/backoff.ts'
 import { getErrorMessage } from '#util/errors.ts'
 
 import type { ModelRuntime } from '../runtime/no-runtime.ts'
-import { readThreads, writeThreads } from '../store/serving-settings.ts'
+import { readThreads, writeSettings } from '../store/serving-settings.ts'
 import { checkModel, type ModelName } from '../store/verify.ts'
 import type { ActiveModel } from './catalog.ts'
 import type { InstallTarget } from './install-version.ts'
@@ -18,10 +18,13 @@ const RELOAD_BACKOFF = { initialMs: 120_000, maximumMs: 3_600_000 }
 const failures = new WeakMap<ModelRuntime, { threads: number; count: number; retryAtMs: number }>()
 
 /** Call before installing, so that a new version is loaded only once. */
-export async function storeThreads({ store, log }: LoadingContext, model: InstallTarget): Promise<void> {
+export async function storeSettings({ store, log }: LoadingContext, model: InstallTarget): Promise<void> {
   const { namespace, name, threads } = model
-  await writeThreads(store, model, threads).catch((error: unknown) =>
-    log.warn({ namespace, name, threads, detail: getErrorMessage(error) }, 'failed to persist thread count'),
+  await writeSettings(store, model, model).catch((error: unknown) =>
+    log.warn(
+      { namespace, name, threads, detail: getErrorMessage(error) },
+      'failed to persist serving settings',
+    ),
   )
 }
 

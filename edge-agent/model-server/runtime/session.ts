@@ -16,6 +16,9 @@ import { acceptUnknownCategories } from './strict-encoders.ts'
 import { hasFixedCost, isInstant } from './tiny-model.ts'
 import { Profile } from './working-memory.ts'
 import { listPlaceholders } from '#training/data/placeholders.ts'
+import { withCodes } from '#answers/inputs/codes.ts'
+import { findClassOutput, getClassNames } from '#answers/outputs/class-names.ts'
+import { areProbabilities } from '#answers/outputs/probabilities.ts'
 
 /** Limits the memory used to probe a fixed batch size. */
 const MAX_FIXED_BATCH = 4096
@@ -31,7 +34,7 @@ export class Session {
     const placeholders = (data && tryCall(() => listPlaceholders(bytes, data))) ?? []
     this.#session = session
     this.description = {
-      inputs: withColumns(session.inputMetadata.map(describeTensor), data),
+      inputs: withCodes(withColumns(session.inputMetadata.map(describeTensor), data), data),
       outputs: session.outputMetadata.map(describeTensor),
       data,
       ...(quantization && { quantization }),
@@ -48,7 +51,12 @@ export class Session {
     const tested = await Session.#loadAndTest(lenient, settings)
     await tested.release()
     const session = await Session.#create(bytes, settings, undefined)
-    session.description = { ...tested.description, ...session.description, inputs: tested.description.inputs }
+    session.description = {
+      ...tested.description,
+      ...session.description,
+      inputs: tested.description.inputs,
+      data: tested.description.data,
+    }
     return session
   }
 
@@ -113,7 +121,8 @@ export class Session {
 
   async #runOnZeros(inputs: readonly TensorDescription[], batchSize = 1): Promise<void> {
     const tensors = inputs.map((input) => zeros(input, batchSize))
-    await this.run(tensors, [])
+    const outputs = await this.run(tensors, [])
+    this.description = { ...this.description, ...describeScores(outputs, this.description.data) }
   }
 
   /**
@@ -149,6 +158,19 @@ export class Session {
   async release(): Promise<void> {
     await this.#session.release()
   }
+}
+
+/** A single row of logits can look like probabilities by chance, so the test's outputs decide for all requests. */
+function describeScores(
+  outputs: readonly TensorValue[],
+  data: DataDescription = {},
+): Partial<ModelDescription> {
+  const scores = getClassNames(data) && findClassOutput(outputs, data)
+  if (!scores) return {}
+  const values = scores.data as Float32Array
+  const width = scores.shape[1] ?? 1
+  const areLogits = width > 1 && values.every(Number.isFinite) && !areProbabilities(values, width, data.holds)
+  return { classOutput: scores.name, ...(areLogits && { data: { holds: 'Logits', ...data } }) }
 }
 
 /** Frees the buffer now instead of waiting for garbage collection. ONNX Runtime has its own copy of the weights. */

@@ -11,7 +11,15 @@ import { readOptionalRecord } from './optional-record.ts'
 import type { ModelStore } from './store.ts'
 import type { ModelName } from './verify.ts'
 
-const ServingRecord = z.object({ formatVersion, threads: z.int().min(1) })
+const ServingRecord = z.object({ formatVersion, threads: z.int().min(1), conversions: z.string().optional() })
+
+interface ServingSettings {
+  readonly threads?: number | undefined
+  readonly conversions?: string | undefined
+}
+
+/** The conversions of a machine without DeviceProfiles, whose user has chosen the model, as for `predict`. */
+export const ANY_CONVERSIONS = '*'
 
 /** Returns the threads to load the model with. More threads than this process has CPUs would only be slower. */
 export async function readThreads(
@@ -19,18 +27,23 @@ export async function readThreads(
   model: ModelName,
   cpus = availableParallelism(),
 ): Promise<number> {
-  return Math.min(await readRequestedThreads(store, model), cpus)
+  return Math.min((await readSettings(store, model)).threads ?? 1, cpus)
 }
 
-/** Writes only a changed value, so a model that never sets its threads has no file. */
-export async function writeThreads(store: ModelStore, model: ModelName, threads = 1): Promise<void> {
-  if (threads !== (await readRequestedThreads(store, model)))
-    await writeRecord(getRecordPath(store, model), { threads })
+/** Writes only changed values, so a model with the default settings has no file. */
+export async function writeSettings(
+  store: ModelStore,
+  model: ModelName,
+  { threads = 1, conversions }: ServingSettings,
+): Promise<void> {
+  const stored = await readSettings(store, model)
+  if (threads !== (stored.threads ?? 1) || conversions !== stored.conversions)
+    await writeRecord(getRecordPath(store, model), { threads, conversions })
 }
 
 /** A corrupt file must not prevent serving. The hub resends the settings. */
-async function readRequestedThreads(store: ModelStore, model: ModelName): Promise<number> {
-  return (await readOptionalRecord(getRecordPath(store, model), ServingRecord, store.log))?.threads ?? 1
+export async function readSettings(store: ModelStore, model: ModelName): Promise<ServingSettings> {
+  return (await readOptionalRecord(getRecordPath(store, model), ServingRecord, store.log)) ?? {}
 }
 
 function getRecordPath(store: ModelStore, model: ModelName): string {

@@ -40,6 +40,7 @@ export function buildPublication(campaign: Campaign, number: number, published: 
     rounding: findDeltaChain(campaign, { result: rounds.get(number)?.result }, published),
     anomalyThreshold: decodeDetails(summary)?.anomalyThreshold,
     classWeights: findMeasuredWeights(plan, finished),
+    reading: plan.reading,
     formResults: getFormResults(plan, finished),
     checks: start.checks,
     metrics: summary.metrics,

@@ -45,6 +45,7 @@ export function buildZonePlan(
       tiers: [],
       permit: undefined,
       evaluators: undefined,
+      reading: undefined,
       // A zone must keep waiting for its offline nodes until the hub has enough updates to close the whole round.
       offlineSeconds: round && hasEnough(round) ? plan.offlineSeconds : undefined,
     },

@@ -1,6 +1,9 @@
 // Decides how raw rows are read for a model.
-import type { DatasetConfiguration } from '#data-readers/configuration.ts'
+import { DatasetConfiguration } from '#data-readers/configuration.ts'
+import { ALL_COLUMNS, combinesRows } from '#data-readers/table/column-rules.ts'
+import { listCalendarColumns } from '#data-readers/time/calendar.ts'
 import { mergeInputs } from '#training/data/inputs.ts'
+import { getReading } from '../reading.ts'
 import type { ModelInterface } from '../tensors.ts'
 
 type Settings = Partial<DatasetConfiguration>
@@ -34,4 +37,75 @@ export function describeInputs({ inputs }: ModelInterface): Settings {
     ...(window && { window: isNamed ? { ...window, order: 'RowsFirst' } : window }),
     ...(isNamed && { inputs: named }),
   } as Settings
+}
+
+/** Returns the settings for a table without labels. `dataset` is that of a manifest, or else the version's own. */
+export function resolveSettings(
+  model: ModelInterface,
+  location: Pick<DatasetConfiguration, 'path' | 'files'>,
+  dataset: object = getStoredDataset(model),
+): DatasetConfiguration {
+  const own = describeInputs(model)
+  return DatasetConfiguration.parse({
+    labelColumns: [],
+    ...dataset,
+    ...own,
+    // Only the data set has the longest gap that a window may span.
+    ...(own.window && { window: { ...(dataset as Settings).window, ...own.window } }),
+    ...location,
+    unlabeled: true,
+  })
+}
+
+function getStoredDataset(model: ModelInterface): object {
+  const { dataset, maximumGapSeconds } = getReading(model.data) ?? {}
+  const { window } = describeInputs(model)
+  return { ...dataset, ...(window && { window: { ...window, maximumGapSeconds } }) }
+}
+
+/** Whether a sample's values come from several rows. */
+export const isSeries = (settings: DatasetConfiguration): boolean =>
+  (settings.window?.rows ?? 1) > 1 || settings.longForm !== undefined || combinesRows(settings)
+
+/**
+ * Leaves out the settings that would demand a column which the model can do without.
+ * @param has whether the table has a column
+ */
+export function fitToColumns(
+  given: DatasetConfiguration,
+  has: (name: string) => boolean,
+): DatasetConfiguration {
+  const wide = given.longForm && !has(given.longForm.tagColumn) ? toWideForm(given) : given
+  const { time, groupBy = [], calendar, where = {}, ...others } = wide
+  const hasTime = time !== undefined && has(time.column)
+  const derived = listCalendarColumns(calendar).filter(
+    (name) => others.featureColumns?.includes(name) ?? true,
+  )
+  // Without a time, the table may state the hour or the weekday itself.
+  const derives = derived.length > 0 && (hasTime || !derived.every(has))
+  // A model that names no columns would take the time and the group for inputs.
+  const isKeyed = isSeries(wide) || (!others.featureColumns && (hasTime || !time))
+  const filters = Object.entries(where).filter(([name]) => has(name))
+  // Series that share a table have equal times, and no window spans those. Without times, nothing would show it.
+  const groups = isKeyed ? groupBy.filter((name) => has(name) || (!time && isSeries(wide))) : []
+  return {
+    ...others,
+    ...(time && (isKeyed || derives) && { time }),
+    ...(derives && { calendar }),
+    ...(groups.length > 0 && { groupBy: groups }),
+    ...(filters.length > 0 && { where: Object.fromEntries(filters) }),
+  }
+}
+
+/** The same readings with a column for each tag. Within a step of a long table, the last reading counts. */
+function toWideForm({ longForm, ...settings }: DatasetConfiguration): DatasetConfiguration {
+  const { stepSeconds, columns = [] } = settings
+  if (stepSeconds !== undefined || longForm?.stepSeconds === undefined) return settings
+  const all = {
+    aggregate: 'Last',
+    ...columns.find(({ name }) => name === ALL_COLUMNS),
+    name: ALL_COLUMNS,
+  } as const
+  const others = columns.filter(({ name }) => name !== ALL_COLUMNS)
+  return { ...settings, stepSeconds: longForm.stepSeconds, columns: [all, ...others] }
 }

@@ -2,7 +2,9 @@
 import type { DatasetConfiguration as Settings } from '#data-readers/configuration.ts'
 import { measureFeatures } from '#data-readers/read.ts'
 import { toArrayNames } from '#data-readers/table/arrays.ts'
+import { createRuleFinder } from '#data-readers/table/column-rules.ts'
 import { quote } from '#data-readers/table/diagnosis.ts'
+import type { ColumnRules } from '#data-readers/table/settings.ts'
 import type { Rows } from '#data-readers/table/table.ts'
 import { type RowOrder, sortRows } from '#data-readers/windows/row-order.ts'
 import { toWindowSpec } from '#data-readers/windows/samples.ts'
@@ -54,8 +56,15 @@ export function toTableSamples(
 }
 
 /** Records in `reasons` that a row gets no prediction if it lacks a required value. */
-function checkValues(rows: Rows, { optionalColumns, padding }: Settings, reasons: Map<number, string>): void {
+export function checkValues(
+  rows: Pick<Rows, 'features' | 'featureColumns' | 'numbers' | 'arrays'>,
+  settings: Settings,
+  reasons: Map<number, string>,
+): void {
   const { features, numbers } = rows
+  const { optionalColumns, padding } = settings
+  if (!features.includes(NaN)) return
+  const findRules = createRuleFinder(settings)
   const names = toArrayNames(rows.featureColumns, rows.arrays)
   const optional = new Set(optionalColumns)
   const width = names.length
@@ -65,8 +74,15 @@ function checkValues(rows: Rows, { optionalColumns, padding }: Settings, reasons
     const row = Math.floor(at / width)
     const number = numbers?.[row] ?? row
     if (reasons.has(number) || padding?.[name] || optional.has(name)) continue
-    reasons.set(number, `column ${quote(name)} is missing`)
+    reasons.set(number, `column ${quote(name)} is missing${describeRules(findRules(name))}`)
   }
+}
+
+/** The readers store a value that the rules reject like an empty cell. */
+function describeRules({ validRange, whenUnknown }: Partial<ColumnRules> = {}): string {
+  if (whenUnknown === 'Missing') return ', or is not one of its categories'
+  const { minimum = -Infinity, maximum = Infinity } = validRange ?? {}
+  return validRange ? `, or is outside its valid range from ${minimum} to ${maximum}` : ''
 }
 
 /** Returns the rows in the order of their series, and where each sample starts. Adds a reason for the others. */

@@ -90,7 +90,7 @@ export class TracedSource extends DataSource {
   protected override async readWide(path: string, settings: TableSettings, limits: Limits): Promise<Rows> {
     const { kept, reasons, strays, count } = this.#trace
     const extraKeys = this.#keep.map((name) => new TextColumn(name))
-    const table = await super.readWide(path, { ...settings, extraKeys, keepsBadRows: true }, limits)
+    const table = await this.readTable(path, { ...settings, extraKeys, keepsBadRows: true }, limits)
     for (const { name, texts } of extraKeys) {
       const all = kept.get(name) as string[]
       const constant = settings.partitionValues?.get(name)
@@ -104,6 +104,10 @@ export class TracedSource extends DataSource {
     }
     this.#trace.count += table.rows
     return table
+  }
+
+  protected async readTable(path: string, settings: TableSettings, limits: Limits): Promise<Rows> {
+    return await super.readWide(path, settings, limits)
   }
 
   #createTrace(): Trace {

@@ -1,13 +1,17 @@
-// Provides the virtual output `predict`. As in scikit-learn, it gives the name of each sample's top class. For a
-// segmentation model it gives each pixel's class index, because a name for every pixel would take megabytes.
+// Provides the virtual outputs `predict` and `probabilities`. As in scikit-learn, `predict` gives the name of each sample's
+// top class. For a segmentation model it gives each pixel's class index, because names would take megabytes.
 import { ANOMALY_SCORE, type DataDescription } from '#training/data/data-description.ts'
+import { memoize } from '#util/memoize.ts'
 
 import { findMaskLayout, type MaskLayout, NO_CLASS, toMask } from './masks.ts'
-import { splitSteps } from './predictions.ts'
+import { splitSteps, toPrediction } from './predictions.ts'
 import type { ModelInterface, TensorValue } from '../tensors.ts'
 import { InvalidOutputError, InvalidTensorError } from '../json-tensors.ts'
+import { toProbabilities } from './probabilities.ts'
 
 export const PREDICT = 'predict'
+/** A model may have its own output with the first name. The second is scikit-learn's and MLServer's. */
+const PROBABILITIES = ['probabilities', 'predict_proba']
 
 const ANOMALY_CLASSES = ['normal', 'anomaly']
 
@@ -23,6 +27,19 @@ export function hasClassNames({ data, outputs }: ModelInterface): boolean {
   return getClassNames(data) !== undefined && !outputs.some(({ name }) => name === PREDICT)
 }
 
+/** The names under which the probabilities are available. A real model output takes precedence. */
+export const listProbabilityNames = memoize(({ data, outputs, classOutput }: ModelInterface): string[] =>
+  classOutput === undefined || data?.anomaly
+    ? []
+    : PROBABILITIES.filter((name) => !outputs.some((own) => own.name === name)),
+)
+
+/** Lists the outputs that are derived from the model's own. */
+export const listDerivedOutputs = memoize((model: ModelInterface): string[] => [
+  ...(hasClassNames(model) ? [PREDICT] : []),
+  ...listProbabilityNames(model),
+])
+
 /** Returns the requested outputs in request order. An anomaly detector's `predict` is followed by its score. */
 export function selectOutputs(
   outputs: readonly TensorValue[],
@@ -32,9 +49,10 @@ export function selectOutputs(
   if (names.length === 0) return outputs
   const { data = {} } = description
   const predicts = names.includes(PREDICT) && hasClassNames(description)
-  const all = predicts
-    ? [...outputs, predictMask(outputs, data) ?? predictClassNames(outputs, data)]
-    : outputs
+  const all = [...outputs]
+  if (predicts) all.push(predictMask(outputs, data) ?? predictClassNames(outputs, data))
+  for (const name of listProbabilityNames(description))
+    if (names.includes(name)) all.push(predictProbabilities(name, outputs, data))
   const selected = predicts && data.anomaly ? new Set([...names, ANOMALY_SCORE]) : names
   return [...selected].flatMap((name) => all.filter((output) => output.name === name))
 }
@@ -98,7 +116,24 @@ function predictMask(outputs: readonly TensorValue[], data: DataDescription): Te
   }
 }
 
-function predictClassNames(outputs: readonly TensorValue[], data: DataDescription): TensorValue {
+/** The shape is [samples, classes], or [samples, steps, classes] for a forecast. */
+function predictProbabilities(
+  name: string,
+  outputs: readonly TensorValue[],
+  data: DataDescription,
+): TensorValue {
+  const { classes = [], steps = 1 } = data
+  const { shape, data: scores } = findClassOutput(outputs, data) as TensorValue
+  const [rows = 0, width = 1] = shape
+  return {
+    name,
+    type: 'float32',
+    shape: [rows / steps, ...(steps > 1 ? [steps] : []), classes.length],
+    data: toProbabilities(scores as Float32Array, width, data),
+  }
+}
+
+export function predictClassNames(outputs: readonly TensorValue[], data: DataDescription): TensorValue {
   const { threshold = 0 } = data.anomaly ?? data
   const classes = getClassNames(data) ?? []
   const found = findClassOutput(outputs, data)
@@ -108,15 +143,13 @@ function predictClassNames(outputs: readonly TensorValue[], data: DataDescriptio
       `${PREDICT} needs an output with a score for each of the ${classes.length} classes, ${binaryHint}`,
     )
   }
-  const numbers = found.data as Float32Array
-  const [samples = 0, width = 1] = found.shape
-  const names = Array.from({ length: samples }, (_, sample) => {
-    const row = numbers.subarray(sample * width, (sample + 1) * width)
-    if (row.some(Number.isNaN))
-      throw new InvalidOutputError(`output ${found.name} is NaN for sample ${sample}`)
-    const best = width === 1 ? Number((row[0] ?? 0) > threshold) : row.indexOf(Math.max(...row))
-    return classes[best] ?? ''
-  })
+  const samples = found.shape[0] ?? 0
+  const names: string[] = []
+  for (const best of toPrediction(found, threshold).values as Float64Array) {
+    if (Number.isNaN(best))
+      throw new InvalidOutputError(`output ${found.name} is NaN for sample ${names.length}`)
+    names.push(classes[best] ?? '')
+  }
   const batch = outputs.find(({ name }) => name === found.name)?.shape[0] ?? samples
   return { name: PREDICT, type: 'string', shape: [batch, batch === 0 ? 1 : samples / batch], data: names }
 }

@@ -198,6 +198,8 @@ export interface PublishParts extends Pick<CompileSettings, 'type'> {
   readonly anomalyThreshold?: number | undefined
   /** The class weights measured on held-out samples. If absent, the new version drops any weights that `model` has. */
   readonly classWeights?: readonly number[] | undefined
+  /** JSON of the settings for raw values. If absent, the new version keeps those of `model`. */
+  readonly reading?: string | undefined
   /** Both apply only to a quantized source. */
   readonly form?: FormSettings | undefined
   readonly formResults?: FormResults | undefined

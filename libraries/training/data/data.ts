@@ -84,6 +84,8 @@ export function applyDataSettings(source: Uint8Array, data: string): Uint8Array 
     ...(inputs.length > 1 ? { inputs } : inputs[0]),
     ...describeThresholds(source, planned),
     ...keepClassWeights(source, planned),
+    // A published version that becomes a source still takes the values that it was trained on.
+    ...(hasSameLayout(source, entries) && { reading: descriptionIn(source)?.reading }),
   })
 }
 
@@ -203,6 +205,12 @@ export function withClassThreshold(published: Uint8Array): Uint8Array {
   const description = descriptionIn(published)
   if (description?.classes === undefined) return published
   return withDescription(published, { ...description, ...describeClassThreshold(published, description) })
+}
+
+/** @param reading JSON of a campaign's settings for raw values, which replace those of the base version */
+export function withReading(published: Uint8Array, reading: string | undefined): Uint8Array {
+  if (reading === undefined) return published
+  return withDescription(published, { ...descriptionIn(published), reading: JSON.parse(reading) as unknown })
 }
 
 function withOutputSettings(model: Uint8Array, { reconstruct, labelScale }: PlannedData): Uint8Array {

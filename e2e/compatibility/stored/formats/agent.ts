@@ -120,8 +120,10 @@ export const AGENT_FORMATS: Formats = {
   },
   'serving.json': {
     write: async (load, folder) => {
-      const { writeThreads } = await load<typeof Serving>('edge-agent/model-server/store/serving-settings.ts')
-      await writeThreads(await openStore(load, folder), MODEL, 3)
+      const { writeSettings } = await load<typeof Serving>(
+        'edge-agent/model-server/store/serving-settings.ts',
+      )
+      await writeSettings(await openStore(load, folder), MODEL, { threads: 3 })
     },
     read: async (load, folder) => {
       const { readThreads } = await load<typeof Serving>('edge-agent/model-server/store/serving-settings.ts')

@@ -66,6 +66,11 @@ export class TypedCells {
     this.#cells = new CellReader(settings, unit)
   }
 
+  /** Only with `keepsBadRows`. */
+  get badRows(): CellReader['badRows'] {
+    return this.#cells.badRows
+  }
+
   /** Callers may skip `toNumber` for values below this magnitude, because it would return them unchanged. */
   getFastPathLimit(isFloat32: boolean): number {
     if (this.#cells.form.missing.numbers.length > 0) return 0

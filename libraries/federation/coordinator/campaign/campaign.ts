@@ -197,7 +197,8 @@ export class Campaign {
   async applyPlan(planned: CheckedCampaignPlan, nowMs: number): Promise<void> {
     const isNew = await this.locked(async () => {
       const { tiers, revision } = this.plan
-      const plan = { ...planned, tiers: withNewestEpochs(tiers, planned.tiers), revision }
+      const reading = planned.reading ?? this.plan.reading
+      const plan = { ...planned, tiers: withNewestEpochs(tiers, planned.tiers), revision, reading }
       assertSameCampaign(this.plan, plan)
       const isNew = JSON.stringify(plan) !== JSON.stringify(this.plan)
       if (isNew) {

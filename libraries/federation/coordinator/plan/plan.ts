@@ -57,6 +57,9 @@ const PlannedNodes = z
   .max(20_000)
   .refine((all) => new Set(all.map(({ node }) => node)).size === all.length, 'contains a duplicate node')
 
+/** A data set may list 256 columns, each with 256 replacements. */
+const MAX_READING_LENGTH = 2 * 1024 * 1024
+
 const ReleaseNeed = z.object({ release: z.string().max(64), field: z.string().max(256) })
 
 const CampaignFields = z.object({
@@ -86,6 +89,7 @@ const CampaignFields = z.object({
   bestBy: z.string().max(64).optional(),
   podLimitBytes: positiveInt.optional(),
   tracksNodes: z.boolean().optional(),
+  reading: z.string().max(MAX_READING_LENGTH).optional(),
   permit: z.object({ run: z.string().max(64), round: z.int().min(0) }).optional(),
   revision: z.int().min(0).optional(),
   evaluators: z
@@ -222,6 +226,7 @@ export const ModelPlanSchema = z.object({
   driftLimit: z.number().gt(0).optional(),
   need: ReleaseNeed.optional(),
   agentImages: z.object({ releases: z.record(name, z.string().max(64)) }).optional(),
+  conversions: z.object({ digests: z.record(name, z.string()) }).optional(),
   /** If absent, all versions are kept. */
   revisionHistoryLimit: z.int().min(0).optional(),
   quantization: z

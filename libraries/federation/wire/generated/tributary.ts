@@ -1307,7 +1307,11 @@ export interface DesiredModel {
     | number
     | undefined;
   /** see ModelPlan */
-  driftPeriodSeconds?: number | undefined;
+  driftPeriodSeconds?:
+    | number
+    | undefined;
+  /** this node's entry of NodeConversions */
+  conversions?: string | undefined;
 }
 
 /** A version not yet rolled out to this node. The agent prefetches it only while the edge controller is available. */
@@ -1990,7 +1994,11 @@ export interface ModelPlan {
     | ReleaseNeed
     | undefined;
   /** absent: no agent's image suggests that it is too old */
-  agentImages?: ImageReleases | undefined;
+  agentImages?:
+    | ImageReleases
+    | undefined;
+  /** absent: no DeviceProfile converts the model's columns */
+  conversions?: NodeConversions | undefined;
 }
 
 /** By node, the release that an image's tag names, or an empty string if it names none. See hidesReleases() in releases.ts. */
@@ -1999,6 +2007,16 @@ export interface ImageReleases {
 }
 
 export interface ImageReleases_ReleasesEntry {
+  key: string;
+  value: string;
+}
+
+/** By node, how its DeviceProfiles convert a model's columns: results of digestConversions, separated by spaces. */
+export interface NodeConversions {
+  digests: { [key: string]: string };
+}
+
+export interface NodeConversions_DigestsEntry {
   key: string;
   value: string;
 }
@@ -2480,7 +2498,11 @@ export interface CampaignPlan {
     | number
     | undefined;
   /** for training pods and edge controllers; may change */
-  need?: ReleaseNeed | undefined;
+  need?:
+    | ReleaseNeed
+    | undefined;
+  /** JSON: what its versions store about raw values (answers/reading.ts); absent: as before */
+  reading?: string | undefined;
 }
 
 /** The nodes that only evaluate. They are not among the participants, and always connect to the hub. */
@@ -13023,6 +13045,7 @@ function createBaseDesiredModel(): DesiredModel {
     threads: undefined,
     createdUnixMs: undefined,
     driftPeriodSeconds: undefined,
+    conversions: undefined,
   };
 }
 
@@ -13060,6 +13083,9 @@ export const DesiredModel: MessageFns<DesiredModel> = {
     }
     if (message.driftPeriodSeconds !== undefined) {
       writer.uint32(88).uint32(message.driftPeriodSeconds);
+    }
+    if (message.conversions !== undefined) {
+      writer.uint32(482).string(message.conversions);
     }
     return writer;
   },
@@ -13165,6 +13191,14 @@ export const DesiredModel: MessageFns<DesiredModel> = {
             message.driftPeriodSeconds = reader.uint32();
             continue;
           }
+          case 60: {
+            if (tag !== 482) {
+              break;
+            }
+
+            message.conversions = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -13201,6 +13235,7 @@ export const DesiredModel: MessageFns<DesiredModel> = {
     message.threads = object.threads ?? undefined;
     message.createdUnixMs = object.createdUnixMs ?? undefined;
     message.driftPeriodSeconds = object.driftPeriodSeconds ?? undefined;
+    message.conversions = object.conversions ?? undefined;
     return message;
   },
 };
@@ -18610,6 +18645,7 @@ function createBaseModelPlan(): ModelPlan {
     driftLimit: undefined,
     need: undefined,
     agentImages: undefined,
+    conversions: undefined,
   };
 }
 
@@ -18677,6 +18713,9 @@ export const ModelPlan: MessageFns<ModelPlan> = {
     }
     if (message.agentImages !== undefined) {
       ImageReleases.encode(message.agentImages, writer.uint32(170).fork()).join();
+    }
+    if (message.conversions !== undefined) {
+      NodeConversions.encode(message.conversions, writer.uint32(482).fork()).join();
     }
     return writer;
   },
@@ -18862,6 +18901,14 @@ export const ModelPlan: MessageFns<ModelPlan> = {
             message.agentImages = ImageReleases.decode(reader, reader.uint32());
             continue;
           }
+          case 60: {
+            if (tag !== 482) {
+              break;
+            }
+
+            message.conversions = NodeConversions.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -18911,6 +18958,9 @@ export const ModelPlan: MessageFns<ModelPlan> = {
       : undefined;
     message.agentImages = (object.agentImages !== undefined && object.agentImages !== null)
       ? ImageReleases.fromPartial(object.agentImages)
+      : undefined;
+    message.conversions = (object.conversions !== undefined && object.conversions !== null)
+      ? NodeConversions.fromPartial(object.conversions)
       : undefined;
     return message;
   },
@@ -19043,6 +19093,139 @@ export const ImageReleases_ReleasesEntry: MessageFns<ImageReleases_ReleasesEntry
   },
   fromPartial(object: DeepPartial<ImageReleases_ReleasesEntry>): ImageReleases_ReleasesEntry {
     const message = createBaseImageReleases_ReleasesEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? "";
+    return message;
+  },
+};
+
+function createBaseNodeConversions(): NodeConversions {
+  return { digests: {} };
+}
+
+export const NodeConversions: MessageFns<NodeConversions> = {
+  encode(message: NodeConversions, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    globalThis.Object.entries(message.digests).forEach(([key, value]: [string, string]) => {
+      NodeConversions_DigestsEntry.encode({ key: key as any, value }, writer.uint32(10).fork()).join();
+    });
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NodeConversions {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNodeConversions();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            const entry1 = NodeConversions_DigestsEntry.decode(reader, reader.uint32());
+            if (entry1.value !== undefined) {
+              message.digests[entry1.key] = entry1.value;
+            }
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<NodeConversions>): NodeConversions {
+    return NodeConversions.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<NodeConversions>): NodeConversions {
+    const message = createBaseNodeConversions();
+    message.digests = (globalThis.Object.entries(object.digests ?? {}) as [string, string][]).reduce(
+      (acc: { [key: string]: string }, [key, value]: [string, string]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.String(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    return message;
+  },
+};
+
+function createBaseNodeConversions_DigestsEntry(): NodeConversions_DigestsEntry {
+  return { key: "", value: "" };
+}
+
+export const NodeConversions_DigestsEntry: MessageFns<NodeConversions_DigestsEntry> = {
+  encode(message: NodeConversions_DigestsEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== "") {
+      writer.uint32(18).string(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NodeConversions_DigestsEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNodeConversions_DigestsEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.value = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<NodeConversions_DigestsEntry>): NodeConversions_DigestsEntry {
+    return NodeConversions_DigestsEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<NodeConversions_DigestsEntry>): NodeConversions_DigestsEntry {
+    const message = createBaseNodeConversions_DigestsEntry();
     message.key = object.key ?? "";
     message.value = object.value ?? "";
     return message;
@@ -21738,6 +21921,7 @@ function createBaseCampaignPlan(): CampaignPlan {
     evaluators: undefined,
     offlineSeconds: undefined,
     need: undefined,
+    reading: undefined,
   };
 }
 
@@ -21814,6 +21998,9 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
     }
     if (message.need !== undefined) {
       ReleaseNeed.encode(message.need, writer.uint32(194).fork()).join();
+    }
+    if (message.reading !== undefined) {
+      writer.uint32(482).string(message.reading);
     }
     return writer;
   },
@@ -22023,6 +22210,14 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
             message.need = ReleaseNeed.decode(reader, reader.uint32());
             continue;
           }
+          case 60: {
+            if (tag !== 482) {
+              break;
+            }
+
+            message.reading = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -22074,6 +22269,7 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
     message.need = (object.need !== undefined && object.need !== null)
       ? ReleaseNeed.fromPartial(object.need)
       : undefined;
+    message.reading = object.reading ?? undefined;
     return message;
   },
 };
