@@ -312,10 +312,12 @@ async function createApiPort(options: ServerOptions, context: ProcessContext) {
     maximumBodyBytes: MAX_BODY_BYTES,
     tfliteDownloads: { allowed: options.tfliteDownloads ?? [], files: new TfliteFiles(context) },
   }
-  app.route('/', createInferenceApi(inference))
+  const api = createInferenceApi(inference)
+  app.route('/', api)
   if (options.guard) await listenForCollector(options.guard, inference, options.signal)
   const onEvicted = () => metrics.countRejection('TooManyConnections')
-  const port = await createPort(app, { ...options, maximumConnections: budget.maximumConnections, onEvicted })
+  const { maximumConnections } = budget
+  const port = await createPort(app, { ...options, maximumConnections, onEvicted, shortcut: api.shortcut })
   const reloadSecrets = async () => {
     await port.reloadCertificate()
     await tokens?.reload()

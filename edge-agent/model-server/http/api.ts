@@ -1,5 +1,7 @@
 // Serves the Open Inference Protocol v2 over REST, with the "binary_tensor_data" extension, and the routes of
 // KServe's first protocol for records. No route needs the hub.
+import { setTimeout as delay } from 'node:timers/promises'
+
 import { type Context, type Handler, Hono } from 'hono'
 
 import { getWeightsPath, isWeightsOnly } from '#federation/artifact/model-format.ts'
@@ -22,10 +24,31 @@ import type { CompletedInference } from '../monitoring/shadow-runner.ts'
 import { InvalidTensorError } from '#answers/json-tensors.ts'
 import { createTfliteHandler, TFLITE_PATH, type TfliteDownloads } from './tflite-downloads.ts'
 import { toMetadata } from './metadata.ts'
+import {
+  DirectExchange,
+  type Exchange,
+  fromContext,
+  JSON_HEADERS,
+  type Reply,
+  toResponse,
+} from './exchange.ts'
+import type { Shortcut } from './listener.ts'
+import { getErrorMessage } from '#util/errors.ts'
 
 /** Error messages are truncated, because they may quote arbitrarily long names from the request. */
 const MAX_ERROR_LENGTH = 4096
 const FEEDBACK_PATH = /^\/v2\/models\/[^/]+\/feedback$/
+
+/** The usual URLs of predictions. Any other spelling takes the way through the router. */
+const PREDICTION_PATH =
+  /^\/v2\/models\/(\w[\w.-]*)(?:\/versions\/(\d+))?\/infer$|^\/v1\/models\/(\w[\w.-]*):predict$/
+/** Many clients retry at once. Without this delay, refusing them would take the time that the accepted requests need. */
+const OVERLOAD_DELAY_MS = 500
+
+interface ModelPath {
+  readonly path: string
+  readonly version: string | undefined
+}
 
 export interface OpenInferenceOptions {
   readonly catalog: Catalog
@@ -54,7 +77,7 @@ interface ApiContext extends OpenInferenceOptions {
   readonly cache: PredictionCache
 }
 
-export function createInferenceApi(options: OpenInferenceOptions): Hono {
+export function createInferenceApi(options: OpenInferenceOptions): Hono & { readonly shortcut: Shortcut } {
   const { catalog, softwareVersion, started, budget = new RequestBudget(memoryLimit()) } = options
   const context = { ...options, budget, cache: new PredictionCache() }
   const app = new Hono()
@@ -62,6 +85,12 @@ export function createInferenceApi(options: OpenInferenceOptions): Hono {
   const { isPodReady = isServerReady } = options
   const get = (path: string, handler: Handler) =>
     app.get(path, handler).all(path, methodNotAllowed('GET, HEAD'))
+  const answer = async (c: Context, handle: (exchange: Exchange) => Promise<Reply>) => {
+    const exchange = fromContext(c)
+    const reply = await handle(exchange).catch((error: unknown) => toErrorReply(exchange, error, budget))
+    return toResponse(exchange, reply)
+  }
+  const predict: Handler = (c) => answer(c, (exchange) => handleInference(exchange, toModelPath(c), context))
   const extensions = ['binary_tensor_data']
   get('/v2/health/live', (c) => c.json({ live: true }))
   get('/v2/health/ready', (c) => {
@@ -72,48 +101,61 @@ export function createInferenceApi(options: OpenInferenceOptions): Hono {
   // All routes below require a token.
   if (options.tokens)
     app.use(async (c, next) => {
-      authenticate(c, options)
+      authenticate(c.req, FEEDBACK_PATH.test(c.req.path) ? 'feedback' : 'inference', options)
       await next()
     })
   get('/v2', (c) => c.json({ name: 'tributary', version: softwareVersion, extensions }))
   for (const path of ['/v2/models/:name', '/v2/models/:name/versions/:version']) {
     get(path, (c) => {
-      const model = resolveModel(c, options)
+      const model = resolveModel(toModelPath(c), options)
       return c.json(toMetadata(model))
     })
     get(`${path}/ready`, (c) => reportReadiness(c, options))
-    app.post(`${path}/infer`, async (c) => await handleInference(c, context))
+    app.post(`${path}/infer`, predict)
     app.all(`${path}/infer`, methodNotAllowed('POST'))
   }
   get('/v1/models', (c) => c.json({ models: catalog.names().map(qualifiedName) }))
-  app.post('/v1/models/:name{[^/]+:predict}', async (c) => await handleInference(c, context))
+  app.post('/v1/models/:name{[^/]+:predict}', predict)
   app.all('/v1/models/:name{[^/]+:predict}', methodNotAllowed('POST'))
   get('/v1/models/:name', (c) => reportReadiness(c, options))
   get(
     TFLITE_PATH,
-    createTfliteHandler(options.tfliteDownloads, (c) => resolveModel(c, options)),
+    createTfliteHandler(options.tfliteDownloads, (c) => resolveModel(toModelPath(c), options)),
   )
   // No version in the path: feedback applies to whichever version served the request.
   const feedback = '/v2/models/:name/feedback'
-  app.post(
-    feedback,
-    async (c) => await withReservation(c, budget, async (memory) => await handleFeedback(c, context, memory)),
+  app.post(feedback, (c) =>
+    answer(c, (exchange) =>
+      withReservation(exchange, budget, (memory) =>
+        handleFeedback(exchange, toModelPath(c), context, memory),
+      ),
+    ),
   )
   app.all(feedback, methodNotAllowed('POST'))
   // A catch-all route, because the parent application would otherwise handle unknown paths.
   app.all('*', (c) => {
     throw new HttpError(404, `${c.req.method} ${c.req.path} is not part of this API`)
   })
-  app.onError(async (error, c) => {
-    await discardBody(c, budget)
-    const status = toHttpStatus(error)
-    const headers = {
-      ...(error instanceof HttpError && error.headers),
-      ...(status === 503 && { 'Retry-After': '1' }),
+  app.onError(async (error, c) => await answer(c, async () => await Promise.reject(error)))
+  return Object.assign(app, { shortcut: createShortcut(context) })
+}
+
+function createShortcut(context: ApiContext): Shortcut {
+  const answer = async (exchange: DirectExchange, model: ModelPath): Promise<void> => {
+    try {
+      authenticate(exchange, 'inference', context)
+      exchange.send(await handleInference(exchange, model, context))
+    } catch (error) {
+      exchange.send(await toErrorReply(exchange, error, context.budget))
     }
-    return c.json({ error: error.message.slice(0, MAX_ERROR_LENGTH) }, status, headers)
-  })
-  return app
+  }
+  return (request, response) => {
+    const match = request.method === 'POST' && PREDICTION_PATH.exec(request.url ?? '')
+    if (!match) return false
+    const model = { path: match[1] ?? match[3] ?? '', version: match[2] }
+    answer(new DirectExchange(request, response), model).catch(() => response.destroy())
+    return true
+  }
 }
 
 function methodNotAllowed(allowed: string): Handler {
@@ -124,25 +166,33 @@ function methodNotAllowed(allowed: string): Handler {
   }
 }
 
-function authenticate(c: Context, { tokens, metrics }: OpenInferenceOptions): void {
-  const scope = FEEDBACK_PATH.test(c.req.path) ? 'feedback' : 'inference'
-  if (!tokens || tokens.allows(scope, c.req.header('Authorization'))) return
+function authenticate(
+  exchange: Pick<Exchange, 'header'>,
+  scope: 'inference' | 'feedback',
+  { tokens, metrics }: OpenInferenceOptions,
+): void {
+  if (!tokens || tokens.allows(scope, exchange.header('authorization'))) return
   metrics.countRejection('Unauthorized')
   const message = `a valid token for ${scope} is required; send it as "Authorization: Bearer <token>"`
   // RFC 6750, section 3: include the error code only if the request had a token.
-  const error = c.req.header('Authorization') === undefined ? '' : ', error="invalid_token"'
+  const error = exchange.header('authorization') === undefined ? '' : ', error="invalid_token"'
   throw new HttpError(401, message, { 'WWW-Authenticate': `Bearer realm="${scope}"${error}` })
 }
 
-function resolveModel(c: Context, { catalog, started, admits }: OpenInferenceOptions): ActiveModel {
-  const path = c.req.param('name')?.replace(/:predict$/, '') ?? ''
+function toModelPath(c: Context): ModelPath {
+  return { path: c.req.param('name')?.replace(/:predict$/, '') ?? '', version: c.req.param('version') }
+}
+
+function resolveModel(
+  { path, version }: ModelPath,
+  { catalog, started, admits }: OpenInferenceOptions,
+): ActiveModel {
   const lookup = catalog.find(path)
   if (lookup.kind === 'missing' && !started())
     throw new HttpError(503, 'the agent is still loading its models')
   if (lookup.kind !== 'found') throw new HttpError(lookup.kind === 'loading' ? 503 : 404, lookup.message)
   if (admits?.(path, lookup.serving) === false)
     throw new HttpError(403, 'this version may not command devices')
-  const version = c.req.param('version')
   const loaded = String(lookup.serving.manifest.version)
   if (version !== undefined && version !== loaded) {
     const { name } = lookup.serving.manifest
@@ -155,7 +205,7 @@ function resolveModel(c: Context, { catalog, started, admits }: OpenInferenceOpt
 }
 
 function reportReadiness(c: Context, options: OpenInferenceOptions): Response {
-  const { manifest, thread } = resolveModel(c, options)
+  const { manifest, thread } = resolveModel(toModelPath(c), options)
   return c.json({ name: manifest.name, ready: thread.alive }, thread.alive ? 200 : 503)
 }
 
@@ -169,32 +219,39 @@ function assertHasGraph({ manifest }: ActiveModel): void {
   )
 }
 
-async function handleInference(c: Context, context: ApiContext): Promise<Response> {
+async function handleInference(exchange: Exchange, model: ModelPath, context: ApiContext): Promise<Reply> {
   const { catalog, metrics, budget, cache, decoder, onInference, maximumBodyBytes: maximumBytes } = context
-  const serving = resolveModel(c, context)
+  const serving = resolveModel(model, context)
   const finish = metrics.startInference(serving.manifest)
-  const handle = async (memory: Reservation) =>
-    await infer(c, { serving, catalog, cache, decoder, onInference, maximumBytes, memory })
+  const handle = (memory: Reservation) =>
+    infer(exchange, { serving, catalog, cache, decoder, onInference, maximumBytes, memory })
   try {
     assertHasGraph(serving)
-    const response = await serving.thread.inUse(async () => await withReservation(c, budget, handle))
+    serving.thread.assertHasRoom()
+    const reply = await serving.thread.inUse(() => withReservation(exchange, budget, handle))
     finish(200)
-    return response
+    return reply
   } catch (error) {
     finish(toHttpStatus(error))
+    if (isOverload(error)) await delay(OVERLOAD_DELAY_MS)
     throw error
   }
 }
 
-async function handleFeedback(c: Context, context: ApiContext, memory: Reservation): Promise<Response> {
+async function handleFeedback(
+  exchange: Exchange,
+  path: ModelPath,
+  context: ApiContext,
+  memory: Reservation,
+): Promise<Reply> {
   const { catalog, cache, maximumBodyBytes: maximumBytes } = context
-  const serving = resolveModel(c, context)
+  const serving = resolveModel(path, context)
   assertHasGraph(serving)
   const model = serving.manifest
-  const body = await readBody(c, { maximumBytes, memory })
+  const body = await readBody(exchange, { maximumBytes, memory })
   // Reserve room for extra copies, because scoring copies the labels.
   reserveForJson(body, memory, 3)
-  const feedback = parseJson(c, body, Feedback)
+  const feedback = parseJson(exchange, body, Feedback)
   const cached = cache.find(model, feedback.id)
   if (!cached) {
     const retentionHint =
@@ -208,8 +265,27 @@ async function handleFeedback(c: Context, context: ApiContext, memory: Reservati
   cache.forget(model, feedback.id)
   catalog.counts.add(cached.manifest, 'accuracy', score)
   const { name, version } = cached.manifest
-  return c.json({ model_name: name, model_version: String(version), id: feedback.id, ...score })
+  const answer = { model_name: name, model_version: String(version), id: feedback.id, ...score }
+  return { status: 200, headers: JSON_HEADERS, body: JSON.stringify(answer) }
 }
+
+async function toErrorReply(exchange: Exchange, error: unknown, budget: RequestBudget): Promise<Reply> {
+  await discardBody(exchange, budget)
+  const status = toHttpStatus(error)
+  const headers = {
+    ...JSON_HEADERS,
+    ...(error instanceof HttpError && error.headers),
+    ...(status === 503 && { 'Retry-After': '1' }),
+  }
+  return {
+    status,
+    headers,
+    body: JSON.stringify({ error: getErrorMessage(error).slice(0, MAX_ERROR_LENGTH) }),
+  }
+}
+
+const isOverload = (error: unknown): boolean =>
+  error instanceof InferenceError ? error.kind === 'busy' : toHttpStatus(error) === 503
 
 function toHttpStatus(error: unknown): HttpError['status'] | 500 | 503 | 504 {
   if (error instanceof HttpError) return error.status

@@ -14,10 +14,11 @@ export async function listenForCollector(
   signal: AbortSignal,
 ): Promise<void> {
   const admits: VersionGuard['admits'] = (path, serving) => guard.admits(path, serving)
-  const listener = getRequestListener(createInferenceApi({ ...options, tokens: undefined, admits }).fetch)
+  const api = createInferenceApi({ ...options, tokens: undefined, admits })
+  const listener = getRequestListener(api.fetch)
   // Never close idle connections. The collector reuses them, and a request on one that has just closed would fail.
   const server = createServer({ keepAliveTimeout: 0 }, (request, response) => {
-    listener(request, response).catch(() => response.destroy())
+    if (!api.shortcut(request, response)) listener(request, response).catch(() => response.destroy())
   })
   await listenAt(server, guard.socket, 0o600)
   signal.addEventListener('abort', () => server.close().closeAllConnections(), { once: true })

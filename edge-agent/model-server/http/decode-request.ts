@@ -2,8 +2,6 @@
 // Records are passed on, because each of them may fail on its own.
 import { randomUUID } from 'node:crypto'
 
-import type { Context } from 'hono'
-
 import { sum } from '#util/sum.ts'
 import { ANOMALY_SCORE } from '#training/data/data-description.ts'
 
@@ -16,7 +14,8 @@ import type { ModelDescription } from '../runtime/messages.ts'
 import type { TensorDescription, TensorValue } from '#answers/tensors.ts'
 import { fromBinary } from './binary-tensors.ts'
 import { hasClassNames, listDerivedOutputs, NO_THRESHOLD, PREDICT } from '#answers/outputs/class-names.ts'
-import { HttpError, warn } from './errors.ts'
+import { HttpError } from './errors.ts'
+import { type Exchange, warn } from './exchange.ts'
 import {
   type InferenceRequest,
   MAX_ID_LENGTH,
@@ -63,14 +62,17 @@ interface FileRequest extends DecodedRequest {
 }
 
 export async function decodeRequest(
-  c: Context,
+  exchange: Exchange,
   context: DecodeContext,
 ): Promise<DecodedRequest | RecordsRequest> {
-  const request = parseBody(c, await readBody(c, context), context)
+  const body = await readBody(exchange, context)
+  // The queue may have filled during the upload, and parsing costs far more than refusing.
+  context.serving.thread.assertHasRoom()
+  const request = parseBody(exchange, body, context)
   if (!('media' in request)) return request
   const expected = context.serving.thread.description.inputs
-  const { tensor, isCut } = await decodeFiles(c, request, context)
-  if (isCut) warn(c, "a recording is longer than the model's input; only its start was used")
+  const { tensor, isCut } = await decodeFiles(exchange, request, context)
+  if (isCut) warn(exchange, "a recording is longer than the model's input; only its start was used")
   return { ...request, inputs: combineInputs([tensor, ...request.inputs], expected) }
 }
 
@@ -87,7 +89,7 @@ function combineInputs(
 
 /** Synchronous, so that only one request at a time holds parsed JSON. */
 function parseBody(
-  c: Context,
+  exchange: Exchange,
   body: Buffer,
   context: DecodeContext,
 ): DecodedRequest | FileRequest | RecordsRequest {
@@ -95,26 +97,32 @@ function parseBody(
   const { memory } = context
   const media = findMediaInput(description)
   const others = description.inputs.filter(({ name }) => name !== media?.name)
-  const bare = media && findBodyFiles(c, body, media, others)
+  const bare = media && findBodyFiles(exchange, body, media, others)
   if (bare) {
-    const { id, outputs } = parseQuery(c)
+    const { id, outputs } = parseQuery(exchange)
     const names = resolveOutputNames(outputs, description)
-    const inputs = toInputTensors(c, bare.tensors, others, memory)
+    const inputs = toInputTensors(exchange, bare.tensors, others, memory)
     return { id, outputs, binary: false, names, media, files: bare.files, inputs, isBare: true }
   }
-  const parsed = parseInferenceRequest(c, body, description.inputs, memory)
+  const parsed = parseInferenceRequest(exchange, body, description.inputs, memory)
   if ('records' in parsed) return parsed
   const { id, outputs, binary, inputs: given } = parsed
   const found = media && findTensorFiles(given, media, others)
-  const inputs = toInputTensors(c, found?.tensors ?? given, found ? others : description.inputs, memory)
+  const inputs = toInputTensors(
+    exchange,
+    found?.tensors ?? given,
+    found ? others : description.inputs,
+    memory,
+  )
   const request = { id, outputs, binary, inputs, names: resolveOutputNames(outputs, description) }
   return found ? { ...request, media, files: found.files } : request
 }
 
 /** A body of files has no room for the request's ID and outputs. */
-function parseQuery(c: Context): Pick<InferenceRequest, 'id' | 'outputs'> {
-  const { id = [], outputs = [], ...others } = c.req.queries()
-  if (Object.keys(others).length > 0) warn(c, 'query parameters other than id and outputs were ignored')
+function parseQuery(exchange: Exchange): Pick<InferenceRequest, 'id' | 'outputs'> {
+  const { id = [], outputs = [], ...others } = exchange.queries()
+  if (Object.keys(others).length > 0)
+    warn(exchange, 'query parameters other than id and outputs were ignored')
   const [given = randomUUID()] = id
   if (given.length > MAX_ID_LENGTH)
     throw new HttpError(400, `id: expected at most ${MAX_ID_LENGTH} characters`)
@@ -123,34 +131,34 @@ function parseQuery(c: Context): Pick<InferenceRequest, 'id' | 'outputs'> {
 }
 
 async function decodeFiles(
-  c: Context,
+  exchange: Exchange,
   { files, media, isBare }: FileRequest,
   { decoder, memory }: DecodeContext,
 ) {
   if (!decoder) throw new HttpError(415, 'this server decodes no files; send a tensor')
   try {
-    return await decoder.decode(files, media, { memory, signal: c.req.raw.signal })
+    return await decoder.decode(files, media, { memory, signal: exchange.signal })
   } catch (error) {
-    const mayBeMangled = isBare && c.req.header('Content-Type')?.includes('x-www-form-urlencoded')
+    const mayBeMangled = isBare && exchange.header('content-type')?.includes('x-www-form-urlencoded')
     if (!mayBeMangled || !(error instanceof HttpError) || error.status !== 400) throw error
     throw new HttpError(400, `${error.message} (with curl, use --data-binary @FILE: -d drops bytes)`)
   }
 }
 
 function toInputTensors(
-  c: Context,
+  exchange: Exchange,
   given: readonly RequestTensor[],
   expected: readonly TensorDescription[],
   memory: Reservation,
 ): TensorValue[] {
-  const inputs = buildTensors(c, given, expected, memory)
+  const inputs = buildTensors(exchange, given, expected, memory)
   for (const [index, input] of expected.entries())
-    if (replaceCodes(inputs[index] as TensorValue, input)) warn(c, REPLACED)
+    if (replaceCodes(inputs[index] as TensorValue, input)) warn(exchange, REPLACED)
   return inputs
 }
 
 function buildTensors(
-  c: Context,
+  exchange: Exchange,
   inputs: readonly RequestTensor[],
   expected: readonly TensorDescription[],
   memory: Reservation,
@@ -165,10 +173,10 @@ function buildTensors(
   const isOwn = ({ name }: RequestTensor): boolean => own.some((input) => input.name === name)
   const columns = inputs.filter((tensor) => !isOwn(tensor))
   reserveForTable(columns, table, memory)
-  const onCut = () => warn(c, "a list is longer than the model's input; only its start was used")
+  const onCut = () => warn(exchange, "a list is longer than the model's input; only its start was used")
   return combineInputs(
     [
-      ...fromTable(columns, table, { onCut, onReplaced: () => warn(c, REPLACED) }),
+      ...fromTable(columns, table, { onCut, onReplaced: () => warn(exchange, REPLACED) }),
       ...toOwnTensors(inputs.filter(isOwn), own),
     ],
     expected,

@@ -1,10 +1,10 @@
 // Parses an inference request: JSON with records or inline tensors, or JSON followed by binary tensors.
 import { randomUUID } from 'node:crypto'
 
-import type { Context } from 'hono'
 import * as z from 'zod'
 
-import { HttpError, warn } from './errors.ts'
+import { HttpError } from './errors.ts'
+import { type Exchange, warn } from './exchange.ts'
 import { hasLongInteger, quoteLongIntegers } from '#answers/long-integers.ts'
 import { ELEMENT_ARRAYS, type TensorDescription } from '#answers/tensors.ts'
 import {
@@ -19,11 +19,19 @@ import {
 import type { Reservation } from './request-budget.ts'
 import { DATATYPES } from '#answers/json-tensors.ts'
 import { parseLenientJson } from '#data-readers/formats/json/parse.ts'
+import { product } from '#util/sum.ts'
+import { type FloatList, readFloatList } from './float-list.ts'
 
 /** Header with the JSON's length in bytes, when binary tensors follow it. */
 export const JSON_LENGTH = 'Inference-Header-Content-Length'
+export const JSON_LENGTH_HEADER = JSON_LENGTH.toLowerCase()
 
 export const MAX_ID_LENGTH = 1024
+
+/** A shorter body is parsed as quickly by JSON.parse. */
+const MIN_LARGE_BYTES = 2048
+/** Two bytes of JSON may become a float32, which is then copied into the tensor. */
+const FLOAT_BYTES_PER_BYTE = 4
 
 const parameters = z.record(z.string(), z.unknown()).nullish()
 type Parameters = z.infer<typeof parameters>
@@ -72,41 +80,81 @@ export interface InferenceRequest {
 
 /** Also reserves the memory for converting the inputs to tensors. */
 export function parseInferenceRequest(
-  c: Context,
+  exchange: Exchange,
   body: Buffer,
   modelInputs: readonly TensorDescription[],
   memory: Reservation,
 ): InferenceRequest | RecordsRequest {
-  const length = readJsonLength(c, body)
+  const length = readJsonLength(exchange, body)
   memory.add(body.byteLength - length)
   if (length === 0 && body.byteLength > 0) return parseRawRequest(body, modelInputs)
   const json = body.subarray(0, length)
+  const large = length === body.length && parseLargeTensor(exchange, body, modelInputs, memory)
+  if (large) return large
   reserveForJson(json, memory)
-  const value = decodeJson(c, json)
+  const value = decodeJson(exchange, json)
   const { inputs: tensors, instances } = (value ?? {}) as Record<string, unknown>
   if ((tensors === undefined) === (instances === undefined))
     throw new HttpError(400, `send either ${EXAMPLE}`)
-  if (instances === undefined) return parseTensors(c, validate(value, InferRequest), { body, length }, memory)
+  if (instances === undefined)
+    return parseTensors(exchange, validate(value, InferRequest), { body, length }, memory)
   const { id, instances: records } = validate(value, Records)
   if (Object.keys(value as object).some((key) => !(key in Records.shape)))
-    warn(c, 'fields other than id and instances were ignored')
+    warn(exchange, 'fields other than id and instances were ignored')
   return { id: id ?? randomUUID(), records }
 }
 
+/** Returns undefined unless the request is the model's only input, as many float32 numbers that fit their shape. */
+function parseLargeTensor(
+  exchange: Exchange,
+  body: Buffer,
+  [own, other]: readonly TensorDescription[],
+  memory: Reservation,
+): InferenceRequest | undefined {
+  if (body.length < MIN_LARGE_BYTES || own?.type !== 'float32' || other) return undefined
+  memory.add(FLOAT_BYTES_PER_BYTE * body.length)
+  const list = readFloatList(body)
+  if (!list) return undefined
+  const { rest, values } = list
+  reserveForJson(rest, memory)
+  const value = parseLenientJson(rest.toString())
+  const request = InferRequest.safeParse(value).data
+  if (!request || 'instances' in (value as object) || !holdsList(request.inputs, list, own)) return undefined
+  const parsed = parseTensors(exchange, request, { body: rest, length: rest.length }, memory)
+  const data = new Uint8Array(values.buffer, 0, values.byteLength)
+  return { ...parsed, inputs: parsed.inputs.map((input) => ({ ...input, data })) }
+}
+
+function holdsList(
+  [input, other]: readonly Input[],
+  { values, rowLength }: FloatList,
+  own: TensorDescription,
+): boolean {
+  if (!input || other || input.name !== own.name || input.datatype !== DATATYPES.float32) return false
+  const { shape, data } = input
+  const hasRows = rowLength === undefined || (shape.length === 2 && shape[1] === rowLength)
+  return data?.length === 0 && hasRows && product(shape) === values.length
+}
+
 function parseTensors(
-  c: Context,
+  exchange: Exchange,
   request: z.infer<typeof InferRequest>,
   { body, length }: { readonly body: Buffer; readonly length: number },
   memory: Reservation,
 ): InferenceRequest {
   const json = body.subarray(0, length)
-  const binary = readFlag(c, request.parameters, 'binary_data_output') ?? false
+  const binary = readFlag(exchange, request.parameters, 'binary_data_output') ?? false
   const outputs = (request.outputs ?? []).map(({ name, parameters }) => {
     for (const unsupported of ['classification', 'shared_memory_region'])
-      if (parameters?.[unsupported]) warn(c, `parameter ${unsupported} is not supported and was ignored`)
-    return [name, readFlag(c, parameters, 'binary_data') ?? binary] as const
+      if (parameters?.[unsupported])
+        warn(exchange, `parameter ${unsupported} is not supported and was ignored`)
+    return [name, readFlag(exchange, parameters, 'binary_data') ?? binary] as const
   })
-  const inputs = withBinaryData(c, withLongIntegers(request.inputs, json, memory), body.subarray(length))
+  const inputs = withBinaryData(
+    exchange,
+    withLongIntegers(request.inputs, json, memory),
+    body.subarray(length),
+  )
   return { id: request.id ?? randomUUID(), inputs, outputs: new Map(outputs), binary }
 }
 
@@ -121,23 +169,20 @@ function parseRawRequest(
     throw new HttpError(400, `${JSON_LENGTH} is 0: a body without JSON requires a model with ${allowed}`)
   }
   const { name, type, shape } = input
-  const bytes = shape.reduce(
-    (product, size) => Math.abs(product * size),
-    ELEMENT_ARRAYS[type].BYTES_PER_ELEMENT,
-  )
+  const bytes = shape.reduce((total, size) => Math.abs(total * size), ELEMENT_ARRAYS[type].BYTES_PER_ELEMENT)
   const sizes = shape.map((size) => (size === -1 ? Math.floor(data.byteLength / bytes) : size))
   const inputs = [{ name, shape: sizes, datatype: DATATYPES[type], data }]
   return { id: randomUUID(), inputs, outputs: new Map(), binary: true }
 }
 
-function readJsonLength(c: Context, body: Buffer): number {
+function readJsonLength(exchange: Exchange, body: Buffer): number {
   const bodyBytes = body.byteLength
-  const given = c.req.header(JSON_LENGTH)
+  const given = exchange.header(JSON_LENGTH_HEADER)
   if (given === undefined) return bodyBytes
   const length = /^\d{1,15}$/.test(given) ? Number(given) : Infinity
   const end = length === bodyBytes ? undefined : findPlainJsonEnd(body)
   if (end !== undefined && (length < end || length > bodyBytes)) {
-    warn(c, `${JSON_LENGTH} was ignored: the body is plain JSON`)
+    warn(exchange, `${JSON_LENGTH} was ignored: the body is plain JSON`)
     return bodyBytes
   }
   if (length <= bodyBytes) return length
@@ -159,7 +204,7 @@ function withLongIntegers(inputs: Input[], json: Uint8Array, memory: Reservation
 }
 
 /** Binary tensors are concatenated in input order. */
-function withBinaryData(c: Context, inputs: readonly Input[], bytes: Uint8Array): RequestTensor[] {
+function withBinaryData(exchange: Exchange, inputs: readonly Input[], bytes: Uint8Array): RequestTensor[] {
   let offset = 0
   const given = inputs.map(({ name, shape, datatype, parameters, data }, index) => {
     const size = parameters?.['binary_data_size'] ?? undefined
@@ -167,7 +212,7 @@ function withBinaryData(c: Context, inputs: readonly Input[], bytes: Uint8Array)
     if (size === undefined && data) return { name, shape, datatype, data }
     if (size === undefined) throw new HttpError(400, `inputs.${index}.data: expected a list, or ${field}`)
     if (data && bytes.byteLength === 0) {
-      warn(c, 'parameter binary_data_size was ignored: the input has data')
+      warn(exchange, 'parameter binary_data_size was ignored: the input has data')
       return { name, shape, datatype, data }
     }
     if (data) throw new HttpError(400, `inputs.${index} has both data and binary data; expected one of them`)
@@ -187,10 +232,10 @@ function withBinaryData(c: Context, inputs: readonly Input[], bytes: Uint8Array)
   throw new HttpError(400, `${bytes.byteLength - offset} bytes after the JSON belong to no input`)
 }
 
-function readFlag(c: Context, parameters: Parameters, name: string): boolean | undefined {
+function readFlag(exchange: Exchange, parameters: Parameters, name: string): boolean | undefined {
   const value = parameters?.[name] ?? undefined
   if (value === undefined || typeof value === 'boolean') return value
   if (typeof value === 'object') throw new HttpError(400, `parameter ${name}: expected true or false`)
-  warn(c, `parameter ${name} was ignored: expected true or false`)
+  warn(exchange, `parameter ${name} was ignored: expected true or false`)
   return undefined
 }

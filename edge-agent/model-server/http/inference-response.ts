@@ -2,10 +2,12 @@
 // one array and one string would take ten times the output's memory.
 import { toBinary } from './binary-tensors.ts'
 import type { ActiveModel } from '../install/catalog.ts'
-import { type InferenceRequest, JSON_LENGTH } from './inference-request.ts'
+import { type InferenceRequest, JSON_LENGTH_HEADER } from './inference-request.ts'
 import type { TensorValue } from '#answers/tensors.ts'
 import type { Reservation } from './request-budget.ts'
 import { DATATYPES, toJsonElements } from '#answers/json-tensors.ts'
+import { JSON_HEADERS, type Reply } from './exchange.ts'
+import { memoize } from '#util/memoize.ts'
 
 const SLICE_ELEMENTS = 16_384
 /** Short texts are joined first, because each buffer costs an allocation and a reservation. */
@@ -22,7 +24,7 @@ interface Result extends Pick<ActiveModel, 'manifest'> {
 export function respond(
   request: Omit<InferenceRequest, 'inputs'>,
   { manifest, outputs, memory, anomalyThreshold }: Result,
-): Response {
+): Reply {
   const before = memory.bytes
   const json: Uint8Array[] = []
   const binary: Uint8Array[] = []
@@ -36,17 +38,14 @@ export function respond(
     pending += text
     if (pending.length >= FLUSH_CHARACTERS) flush()
   }
-  const parameters = anomalyThreshold === undefined ? undefined : { anomaly_threshold: anomalyThreshold }
-  const head = {
-    model_name: manifest.name,
-    model_version: String(manifest.version),
-    id: request.id,
-    parameters,
-  }
-  write(`${toOpenJsonObject(head)},"outputs":[`)
+  const parameters =
+    anomalyThreshold === undefined ? '' : `,"parameters":{"anomaly_threshold":${anomalyThreshold}}`
+  write(`${getHead(manifest)}${JSON.stringify(request.id)}${parameters},"outputs":[`)
   for (const [index, output] of outputs.entries()) {
     const { name, type, shape, data } = output
-    write(`${index > 0 ? ',' : ''}${toOpenJsonObject({ name, datatype: DATATYPES[type], shape })}`)
+    write(
+      `${index > 0 ? ',' : ''}{"name":${JSON.stringify(name)},"datatype":"${DATATYPES[type]}","shape":[${shape.join()}]`,
+    )
     if (request.outputs.get(name) ?? request.binary) {
       if (type === 'string')
         memory.add(data.length * BYTES_PER_BINARY_STRING, data.length * BYTES_PER_BINARY_STRING)
@@ -70,24 +69,18 @@ export function respond(
   if (binary.length === 0) return toJsonResponse(body)
   const headers = {
     'content-type': 'application/octet-stream',
-    [JSON_LENGTH.toLowerCase()]: String(jsonBytes),
+    [JSON_LENGTH_HEADER]: String(jsonBytes),
   }
-  return new Response(body, { headers })
+  return { status: 200, headers, body }
 }
 
 /** @param predictions a JSON array */
-export function respondWithRecords(
-  id: string,
-  { name, version }: Result['manifest'],
-  predictions: string,
-): Response {
-  const head = toOpenJsonObject({ model_name: name, model_version: String(version), id })
-  return toJsonResponse(`${head},"predictions":${predictions}}`)
+export function respondWithRecords(id: string, manifest: Result['manifest'], predictions: string): Reply {
+  return toJsonResponse(`${getHead(manifest)}${JSON.stringify(id)},"predictions":${predictions}}`)
 }
 
-/** c.body() would build a Headers object, which is slow. Hono still adds the request's warnings. */
-function toJsonResponse(body: string | Buffer<ArrayBuffer>): Response {
-  return new Response(body, { headers: { 'content-type': 'application/json' } })
+function toJsonResponse(body: string | Buffer<ArrayBuffer>): Reply {
+  return { status: 200, headers: JSON_HEADERS, body }
 }
 
 function writeData(output: TensorValue, write: (text: string) => void): void {
@@ -99,9 +92,11 @@ function writeData(output: TensorValue, write: (text: string) => void): void {
   write(']}')
 }
 
-function toOpenJsonObject(fields: object): string {
-  return JSON.stringify(fields).slice(0, -1)
-}
+/** The start of every response of a version, up to the request's ID. */
+const getHead = memoize(
+  ({ name, version }: Result['manifest']) =>
+    `{"model_name":${JSON.stringify(name)},"model_version":"${version}","id":`,
+)
 
 function sumLengths(parts: readonly Uint8Array[]): number {
   return parts.reduce((sum, part) => sum + part.byteLength, 0)

@@ -1,6 +1,5 @@
 // Handles one inference request. Only model failures increase the version's error rate. Aborted uploads, malformed
 // bodies, undecodable files, non-finite inputs and overload rejections do not.
-import type { Context } from 'hono'
 
 import type { TensorValue } from '#answers/tensors.ts'
 import type { Catalog } from '../install/catalog.ts'
@@ -21,9 +20,9 @@ import {
 } from '../runtime/input-checks.ts'
 import { InferenceError } from '../runtime/model-thread.ts'
 import { type CachedPrediction, toCachedPrediction, type PredictionCache } from './prediction-cache.ts'
-import { getBindings } from './request-body.ts'
 import type { CompletedInference } from '../monitoring/shadow-runner.ts'
 import { InvalidOutputError } from '#answers/json-tensors.ts'
+import type { Exchange, Reply } from './exchange.ts'
 
 /** Memory for one sample of one output: a class name, plus the prediction cached for feedback and drift. */
 const BYTES_PER_PREDICTION = 16
@@ -39,13 +38,13 @@ export interface InferenceContext extends DecodeContext {
 /** Turns the outputs of a run into its result. A failure of this step counts as one of the model. */
 type Finish<Result> = (outputs: readonly TensorValue[], prediction: CachedPrediction) => Result
 
-export async function infer(c: Context, context: InferenceContext): Promise<Response> {
+export async function infer(exchange: Exchange, context: InferenceContext): Promise<Reply> {
   const { serving, cache, memory } = context
   const { manifest, thread } = serving
   const { description } = thread
   const overhead = memory.bytes
-  const request = await decodeRequest(c, context)
-  if ('records' in request) return await inferRecords(c, request, context)
+  const request = await decodeRequest(exchange, context)
+  if ('records' in request) return await inferRecords(exchange, request, context)
   const fileBytes = request.files?.reduce((sum, file) => sum + file.byteLength, 0) ?? 0
   memory.shrinkTo(overhead + fileBytes + estimateTensorBytes(request.inputs))
   const { names, isBare } = request
@@ -53,7 +52,7 @@ export async function infer(c: Context, context: InferenceContext): Promise<Resp
   // Feedback, drift and agreement need an anomaly detector's score, whichever outputs the client wants.
   const needsAll = anomaly ?? names.some((name) => listDerivedOutputs(description).includes(name))
   const job = { inputs: request.inputs, files: request.files, names: needsAll ? [] : names }
-  return await compute(c, job, context, (results, prediction) => {
+  return await compute(exchange, job, context, (results, prediction) => {
     const selected = isBare && names.length === 0 ? listDefaultOutputs(results, description) : names
     const outputs = selectOutputs(results, selected, description)
     const response = respond(request, { manifest, outputs, memory, anomalyThreshold: anomaly?.threshold })
@@ -63,17 +62,17 @@ export async function infer(c: Context, context: InferenceContext): Promise<Resp
 }
 
 async function inferRecords(
-  c: Context,
+  exchange: Exchange,
   { id, records }: RecordsRequest,
   context: InferenceContext,
-): Promise<Response> {
+): Promise<Reply> {
   const { serving, catalog, cache, memory } = context
   const { manifest, thread } = serving
   const model = thread.description
   // The readers are loaded on demand, because they would prolong every agent's start.
   const { answerRecords } = (recordsModule ??= await import('./records.ts'))
   const run = async (inputs: readonly TensorValue[]) =>
-    await compute(c, { inputs, names: [] }, context, assertFinite)
+    await compute(exchange, { inputs, names: [] }, context, assertFinite)
   const conversions = catalog.conversions.get(modelKey(manifest))
   const { json, outputs } = await answerRecords(records, { model, run, memory, conversions })
   if (outputs.length > 0) cache.add(id, toCachedPrediction(manifest, outputs, model))
@@ -82,7 +81,7 @@ async function inferRecords(
 
 /** Runs the model, and counts the result for the version. */
 async function compute<Result>(
-  c: Context,
+  exchange: Exchange,
   { inputs, names, files }: Pick<DecodedRequest, 'inputs' | 'names'> & Pick<CompletedInference, 'files'>,
   context: InferenceContext,
   finish: Finish<Result>,
@@ -94,7 +93,7 @@ async function compute<Result>(
   const working = estimateWorkingBytes(inputs, description)
   memory.assertPossible(working)
   const before = memory.bytes
-  const options = { signal: getSignal(c, thread.isBusy), onStart: () => memory.add(working) }
+  const options = { signal: getSignal(exchange, thread.isBusy), onStart: () => memory.add(working) }
   try {
     const results = await catalog.counts.measureLatency(
       manifest,
@@ -137,7 +136,7 @@ function assertFinite(outputs: readonly TensorValue[]): readonly TensorValue[] {
 }
 
 /** A signal is slow to create, and a connected client's request needs one only if it must wait. */
-function getSignal(c: Context, mustWait: boolean): AbortSignal | undefined {
-  const isConnected = getBindings(c)?.incoming.socket.destroyed === false
-  return isConnected && !mustWait ? undefined : c.req.raw.signal
+function getSignal(exchange: Exchange, mustWait: boolean): AbortSignal | undefined {
+  const isConnected = exchange.bindings?.incoming.socket.destroyed === false
+  return isConnected && !mustWait ? undefined : exchange.signal
 }

@@ -1,6 +1,6 @@
 // Opens the server's HTTP or HTTPS port, with timeouts for slow clients and a connection limit.
 import { once } from 'node:events'
-import { createServer, type Server } from 'node:http'
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
 import { type AddressInfo, Server as TcpServer } from 'node:net'
 import { join } from 'node:path'
@@ -26,7 +26,11 @@ const TIMEOUTS = {
 const INACTIVITY_MS = 60_000
 const DRAIN_INTERVAL_MS = 20
 
+/** Answers a request without the application's router, or returns false. */
+export type Shortcut = (request: IncomingMessage, response: ServerResponse) => boolean
+
 export interface PortOptions {
+  readonly shortcut?: Shortcut
   /** Address to listen on; defaults to all interfaces. */
   readonly host?: string | undefined
   readonly port: number
@@ -73,7 +77,7 @@ export async function createPort(app: Hono, options: PortOptions): Promise<Port>
   let isDraining = false
   server.on('request', (request, response) => {
     if (isDraining) response.setHeader('Connection', 'close')
-    listener(request, response).catch(() => response.destroy())
+    if (!options.shortcut?.(request, response)) listener(request, response).catch(() => response.destroy())
   })
   let number = port
   return {

@@ -1,15 +1,14 @@
 // Receives, decompresses and parses request bodies. Reserves memory before each stage. Throws only HttpError.
-import { Readable } from 'node:stream'
+import type { Readable } from 'node:stream'
 import { createGunzip, createInflate } from 'node:zlib'
 
-import type { HttpBindings } from '@hono/node-server'
-import type { Context } from 'hono'
 import * as z from 'zod'
 
 import { parseLenientJson } from '#data-readers/formats/json/parse.ts'
 import { sniffFormat } from '#data-readers/media/sniff.ts'
 
-import { HttpError, warn } from './errors.ts'
+import { HttpError } from './errors.ts'
+import { type Exchange, warn } from './exchange.ts'
 import { measureJson } from './json-size.ts'
 import type { Reservation } from './request-budget.ts'
 
@@ -29,17 +28,12 @@ export interface BodyLimits {
   readonly memory: Reservation
 }
 
-/** Returns the Node.js request and response, or undefined if the app is called without a socket. */
-export function getBindings(c: Context): HttpBindings | undefined {
-  return c.env as HttpBindings | undefined
-}
-
-export async function readBody(c: Context, limits: BodyLimits): Promise<Buffer> {
-  const body = await receive(c, limits)
-  const encoding = c.req.header('Content-Encoding')?.trim().toLowerCase() ?? ''
+export async function readBody(exchange: Exchange, limits: BodyLimits): Promise<Buffer> {
+  const body = await receive(exchange, limits)
+  const encoding = exchange.header('content-encoding')?.trim().toLowerCase() ?? ''
   if (encoding === 'identity' || encoding === '') return body
   if (findPlainJsonEnd(body) !== undefined) {
-    warn(c, 'Content-Encoding was ignored: the body is plain JSON')
+    warn(exchange, 'Content-Encoding was ignored: the body is plain JSON')
     return body
   }
   if (encoding !== 'gzip' && encoding !== 'deflate') {
@@ -56,12 +50,15 @@ export async function readBody(c: Context, limits: BodyLimits): Promise<Buffer> 
   }
 }
 
-async function receive(c: Context, { maximumBytes, memory }: BodyLimits): Promise<Buffer> {
-  const declaredLength = Number(c.req.header('Content-Length') ?? NaN)
+async function receive(exchange: Exchange, { maximumBytes, memory }: BodyLimits): Promise<Buffer> {
+  const declaredLength = Number(exchange.header('content-length') ?? NaN)
   if (declaredLength > maximumBytes) throw tooLarge('request body', maximumBytes)
-  const stream = getBindings(c)?.incoming ?? Readable.from(c.req.raw.body ?? [])
   try {
-    return await readChunks(stream, { maximumBytes: declaredLength || maximumBytes, memory }, 'request body')
+    return await readChunks(
+      exchange.body,
+      { maximumBytes: declaredLength || maximumBytes, memory },
+      'request body',
+    )
   } catch (error) {
     if (error instanceof HttpError) throw error
     throw new HttpError(400, 'the upload was aborted before the request body was complete')
@@ -159,11 +156,11 @@ export function reserveForJson(json: Uint8Array, memory: Reservation, copies = 1
 
 /** The caller must have reserved the memory. */
 export function parseJson<Schema extends z.ZodType>(
-  c: Context,
+  exchange: Exchange,
   json: Uint8Array,
   schema: Schema,
 ): z.output<Schema> {
-  return validate(decodeJson(c, json), schema)
+  return validate(decodeJson(exchange, json), schema)
 }
 
 export function validate<Schema extends z.ZodType>(value: unknown, schema: Schema): z.output<Schema> {
@@ -174,10 +171,10 @@ export function validate<Schema extends z.ZodType>(value: unknown, schema: Schem
 }
 
 /** The caller must have reserved the memory. */
-export function decodeJson(c: Context, json: Uint8Array): unknown {
+export function decodeJson(exchange: Exchange, json: Uint8Array): unknown {
   const value = parseLenientJson(UTF8.decode(json))
   if (value !== undefined) return value
-  const type = c.req.header('Content-Type')?.toLowerCase()
+  const type = exchange.header('content-type')?.toLowerCase()
   const hint = explainFile(json)
   if (type === undefined || MAY_BE_JSON.test(type))
     throw new HttpError(400, `the request body is not JSON${hint}`)

@@ -2,26 +2,27 @@
 import { finished } from 'node:stream/promises'
 
 import type { HttpBindings } from '@hono/node-server'
-import type { Context } from 'hono'
 
-import { getBindings } from './request-body.ts'
 import type { RequestBudget, Reservation } from './request-budget.ts'
+import type { Exchange, Reply } from './exchange.ts'
 
 /** Fixed cost of a request's objects and headers. */
 const OVERHEAD_BYTES = 16 * 1024
 const DISCARD_MS = 2_000
 
 export async function withReservation(
-  c: Context,
+  exchange: Exchange,
   budget: RequestBudget,
-  handle: (memory: Reservation) => Promise<Response>,
-): Promise<Response> {
+  handle: (memory: Reservation) => Promise<Reply>,
+): Promise<Reply> {
   const memory = budget.open()
   const release = () => memory.shrinkTo(0)
   try {
     memory.add(OVERHEAD_BYTES)
     const response = await handle(memory)
-    afterResponse(getBindings(c), release)
+    // The socket takes a short reply at once.
+    if (response.body.length <= OVERHEAD_BYTES) release()
+    else afterResponse(exchange.bindings, release)
     return response
   } catch (error) {
     release()
@@ -45,8 +46,8 @@ function afterResponse(bindings: HttpBindings | undefined, callback: () => void)
 }
 
 /** Drains a rejected request's body, because many clients read the response only after sending everything. */
-export async function discardBody(c: Context, budget: RequestBudget): Promise<void> {
-  const { incoming, outgoing } = getBindings(c) ?? {}
+export async function discardBody(exchange: Exchange, budget: RequestBudget): Promise<void> {
+  const { incoming, outgoing } = exchange.bindings ?? {}
   if (!incoming || incoming.readableEnded || incoming.destroyed) return
   incoming.on('data', (chunk: Buffer) => budget.noteDiscarded(chunk.byteLength)).resume()
   // Without keep-alive, responding closes the connection. A client that is still sending would see only a reset.

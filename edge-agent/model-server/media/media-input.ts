@@ -4,6 +4,7 @@ import { listInputs } from '#training/data/inputs.ts'
 import type { AudioDescription, MediaDescription } from '#training/data/media.ts'
 
 import type { ModelDescription } from '../runtime/messages.ts'
+import { memoize } from '#util/memoize.ts'
 
 /** A longer recording is rejected instead of being cut: its first seconds would hardly represent it. */
 const MAX_SECONDS = 60
@@ -19,7 +20,7 @@ export interface MediaInput {
 }
 
 /** Returns undefined if the model takes no files. */
-export function findMediaInput({ inputs, data }: ModelDescription): MediaInput | undefined {
+export const findMediaInput = memoize(({ inputs, data }: ModelDescription): MediaInput | undefined => {
   const { image, audio, name: described } = listInputs(data).find((entry) => entry.image ?? entry.audio) ?? {}
   const input = inputs.find(({ name }) => inputs.length === 1 || name === described)
   const values = countValues({ image, audio })
@@ -30,7 +31,7 @@ export function findMediaInput({ inputs, data }: ModelDescription): MediaInput |
   const fits = sampleShape.reduce((product, size) => product * Math.max(size, 0), 1) === values
   if (!fits || (type !== 'float32' && type !== 'uint8')) return undefined
   return { name, type, batchSize, sampleShape, media: { image, audio } }
-}
+})
 
 function countValues({ image, audio }: MediaDescription): number | undefined {
   return image ? image.height * image.width * image.channels : audio?.samples

@@ -1,6 +1,5 @@
 // Finds the files in a request to a model that takes images or recordings: the whole body, the parts of a form, or the
 // elements of a BYTES tensor. A file's own bytes decide its format, because clients send arbitrary content types.
-import type { Context } from 'hono'
 
 import { sniffFormat } from '#data-readers/media/sniff.ts'
 import { isMissing } from '#data-readers/table/missing.ts'
@@ -8,12 +7,13 @@ import { parseNumber } from '#data-readers/table/parse-cell.ts'
 
 import { splitElements } from '../http/binary-tensors.ts'
 import { HttpError } from '../http/errors.ts'
-import { JSON_LENGTH, type RequestTensor } from '../http/inference-request.ts'
+import { JSON_LENGTH_HEADER, type RequestTensor } from '../http/inference-request.ts'
 import { DATATYPES, flatten, InvalidTensorError } from '#answers/json-tensors.ts'
 import { formatNames } from '../http/table-request.ts'
 import { ELEMENT_ARRAYS, type TensorDescription } from '#answers/tensors.ts'
 import type { MediaInput } from './media-input.ts'
 import { splitMultipart } from './multipart.ts'
+import type { Exchange } from '../http/exchange.ts'
 
 const MAX_FILES = 256
 const JSON_START = /^\uFEFF?\s*([{[]|$)/
@@ -31,13 +31,13 @@ interface RequestFiles {
  * @param others the model's other inputs, whose columns are the text fields of a form
  */
 export function findBodyFiles(
-  c: Context,
+  exchange: Exchange,
   body: Buffer,
   input: MediaInput,
   others: readonly TensorDescription[],
 ): RequestFiles | undefined {
-  const type = c.req.header('Content-Type') ?? ''
-  const jsonLength = c.req.header(JSON_LENGTH)
+  const type = exchange.header('content-type') ?? ''
+  const jsonLength = exchange.header(JSON_LENGTH_HEADER)
   const isProtocol =
     jsonLength === undefined
       ? JSON_START.test(body.toString('utf8', 0, 64))

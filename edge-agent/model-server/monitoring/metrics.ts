@@ -70,10 +70,10 @@ export class AgentMetrics {
   /** Starts the latency timer. Call the returned function once with the response status. */
   startInference(model: VersionSeries['labels']): (status: number) => void {
     const series = this.#findSeries(model)
-    const stop = this.#seconds.startTimer(series.labels)
+    const startMs = performance.now()
     return (status) => {
       if (series.isRemoved) return
-      stop()
+      this.#seconds.observe(series.labels, (performance.now() - startMs) / 1000)
       series.statuses.add(status)
       this.#requests.inc({ ...series.labels, status })
     }

@@ -1,9 +1,7 @@
 // A second session of a tiny model, on the HTTP thread. Waking the model's thread would cost more than the computation.
-import { getErrorMessage } from '#util/errors.ts'
-import type { Failure } from '#util/worker-requests.ts'
+import type { TensorValue } from '#answers/tensors.ts'
 
 import { isSmallestSize } from './input-checks.ts'
-import type { ModelReply, ModelRequest } from './messages.ts'
 import type { Session } from './session.ts'
 
 /** The weights are held twice, and loading them blocks the HTTP thread. */
@@ -26,15 +24,13 @@ export class InlineModel {
     return new InlineModel(await Session.load(model))
   }
 
-  /** Returns undefined if the request must go to the model's thread. */
-  tryRun(request: ModelRequest): Promise<ModelReply | Failure> | undefined {
-    const session = this.#session
-    if (!session || request.kind !== 'run') return undefined
-    if (!isSmallestSize(request.inputs, session.description.inputs)) return undefined
-    return session.run(request.inputs, request.outputs).then(
-      (outputs) => ({ kind: 'ran', outputs }),
-      (error: unknown) => ({ kind: 'failed', message: getErrorMessage(error) }),
-    )
+  /** If false, the request must go to the model's thread. */
+  takes(inputs: readonly TensorValue[]): boolean {
+    return this.#session !== undefined && isSmallestSize(inputs, this.#session.description.inputs)
+  }
+
+  run(inputs: readonly TensorValue[], outputs: readonly string[]): Promise<TensorValue[]> {
+    return (this.#session as Session).run(inputs, outputs)
   }
 
   async release(): Promise<void> {

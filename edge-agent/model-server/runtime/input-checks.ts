@@ -20,7 +20,7 @@ export function estimateTensorBytes(tensors: readonly TensorValue[]): number {
 
 /** Returns the dynamic first dimensions. Throughout this file, `inputs` and `expected` are in the same order. */
 function batchSizes(inputs: readonly TensorValue[], expected: readonly TensorDescription[]): number[] {
-  return inputs.flatMap(({ shape }, index) => (expected[index]?.shape[0] === -1 ? shape.slice(0, 1) : []))
+  return inputs.filter((_, index) => expected[index]?.shape[0] === -1).map(({ shape }) => shape[0] ?? 1)
 }
 
 /** Estimates memory for the computation and an input copy. Excludes one sample, which was allocated at load. */

@@ -145,14 +145,20 @@ export class ModelThread {
     this.#observer = observer
   }
 
+  /** Throws if the queue is full. */
+  assertHasRoom(): void {
+    const pending = this.#waiting.size + Number(this.#running?.job !== undefined)
+    if (pending >= this.#limits.maximumPending)
+      throw new InferenceError('busy', `${pending} requests are already pending`)
+  }
+
   async run(
     inputs: readonly TensorValue[],
     outputs: readonly string[],
     options: RunOptions = {},
   ): Promise<readonly TensorValue[]> {
-    const pending = this.#waiting.size + Number(this.#running?.job !== undefined)
-    if (pending >= this.#limits.maximumPending)
-      throw new InferenceError('busy', `${pending} requests are already pending`)
+    if (this.#inline?.takes(inputs) && this.alive) return await this.#runInline(this.#inline, inputs, outputs)
+    this.assertHasRoom()
     const isOrdinary = isOrdinarySize(inputs, this.#description.inputs)
     const body = { kind: 'run', inputs, outputs } as const
     const reply = await this.#enqueue({ body, timeoutMs: this.#limits.inferenceMs, isOrdinary }, options)
@@ -187,6 +193,22 @@ export class ModelThread {
     await this.#inline?.release()
     if (this.#running) this.#worker.unref()
     else await this.#stopWorker()
+  }
+
+  /** Needs neither the queue nor a timeout, because the computation is short whatever its values are. */
+  async #runInline(
+    model: InlineModel,
+    inputs: readonly TensorValue[],
+    outputs: readonly string[],
+  ): Promise<readonly TensorValue[]> {
+    const onSurvived = this.#observer?.()
+    try {
+      return await model.run(inputs, outputs)
+    } catch (error) {
+      throw this.#closedError ?? new InferenceError('failed', getErrorMessage(error), true)
+    } finally {
+      onSurvived?.()
+    }
   }
 
   #loadInlineSoon(model: Uint8Array): void {
@@ -259,8 +281,7 @@ export class ModelThread {
   #start(job: Job): void {
     const { body, isOrdinary } = job
     const onSurvived = isOrdinary ? this.#observer?.() : undefined
-    const replying = this.#inline?.tryRun(body) ?? this.#send(body)
-    replying.then(
+    this.#send(body).then(
       (reply) => this.#receive(reply),
       (error: unknown) => {
         this.#running?.job?.reject(new InferenceError('gone', getErrorMessage(error), isOrdinary))

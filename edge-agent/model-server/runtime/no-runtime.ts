@@ -9,6 +9,7 @@ export const NO_RUNTIME: ModelRuntime = {
   description: { inputs: [], outputs: [] },
   alive: true,
   isBusy: false,
+  assertHasRoom: () => undefined,
   observe: () => undefined,
   run: async () => await Promise.reject(new InferenceError('failed', 'a safetensors version has no graph')),
   inUse: async (work) => await work(),

@@ -151,7 +151,9 @@ export class Session {
   async run(inputs: readonly TensorValue[], outputs: readonly string[]): Promise<TensorValue[]> {
     const feeds = toFeeds(inputs)
     const fetches = outputs.length > 0 ? outputs : this.#session.outputNames
-    const results = await this.#session.run(feeds, [...fetches])
+    const results = await (outputs.length > 0
+      ? this.#session.run(feeds, [...outputs])
+      : this.#session.run(feeds))
     return fetches.map((name) => fromTensor(name, results[name]))
   }
 
@@ -235,9 +237,9 @@ function createProbeInput(input: TensorDescription): TensorValue {
 }
 
 function toFeeds(inputs: readonly TensorValue[]): Record<string, ort.Tensor> {
-  return Object.fromEntries(
-    inputs.map(({ name, type, data, shape }) => [name, new ort.Tensor(type, data, shape)]),
-  )
+  const feeds: Record<string, ort.Tensor> = {}
+  for (const { name, type, data, shape } of inputs) feeds[name] = new ort.Tensor(type, data, shape)
+  return feeds
 }
 
 function fromTensor(name: string, tensor: ort.OnnxValue | undefined): TensorValue {

@@ -3,6 +3,8 @@
 import { fromBinary } from '@bufbuild/protobuf'
 import { type GraphProto, ModelProtoSchema, type NodeProto } from 'onnx-buf'
 
+import { ML_DOMAIN } from '#training/onnx/proto/node-proto.ts'
+
 const MAX_TINY_NODES = 256
 /** Includes the JavaScript around the model, which is not compiled yet. */
 const MAX_TINY_MS = 0.5
@@ -33,8 +35,22 @@ const SHAPING_OPERATORS = new Set([
 export function hasFixedCost(model: Uint8Array): boolean {
   const { graph, functions } = fromBinary(ModelProtoSchema, model)
   if (!graph || functions.length > 0 || graph.node.length > MAX_TINY_NODES) return false
-  const isBounded = ({ opType, domain }: NodeProto) => domain === '' && BOUNDED_OPERATORS.has(opType)
   return graph.node.every(isBounded) && hasFixedShapes(graph)
+}
+
+const isBounded = (node: NodeProto): boolean =>
+  node.domain === '' ? BOUNDED_OPERATORS.has(node.opType) : isForest(node)
+
+/** A value chooses the path through a tree, but a path visits no node twice if each child comes after its parent. */
+function isForest({ opType, domain, attribute }: NodeProto): boolean {
+  if (domain !== ML_DOMAIN || opType !== 'TreeEnsembleRegressor') return false
+  const find = (name: string) => attribute.find((each) => each.name === name)
+  const ids = find('nodes_nodeids')?.ints ?? []
+  const modes = find('nodes_modes')?.strings ?? []
+  const descends = (name: string): boolean =>
+    find(name)?.ints.every((child, at) => child > (ids[at] ?? 0n) || modes[at]?.length === 'LEAF'.length) ===
+    true
+  return descends('nodes_truenodeids') && descends('nodes_falsenodeids')
 }
 
 function hasFixedShapes({ initializer, node }: GraphProto): boolean {
