@@ -48,8 +48,16 @@ export function toProbabilities(
   return result
 }
 
+/** Applies the correction of `toProbabilities` to one row of logits. Unlike probabilities, logits do not saturate. */
+export function correctLogits(logits: readonly number[], classWeights: readonly number[] = []): number[] {
+  const [first = 1, second = 1] = classWeights
+  const weights = logits.length === 1 ? [second / first] : classWeights
+  return logits.map((logit, index) => logit - Math.log(weights[index] ?? 1))
+}
+
 function exponentiate(logits: Float64Array): void {
   let highest = -Infinity
+  // eslint-disable-next-line typescript/prefer-for-of -- this runs for every row, and an iterator is slower
   for (let at = 0; at < logits.length; at++) highest = Math.max(highest, logits[at] as number)
   for (let at = 0; at < logits.length; at++) logits[at] = Math.exp((logits[at] as number) - highest)
 }

@@ -1,6 +1,7 @@
 // Finds the coefficients of a linear model by changing one input at a time. They are in the columns' own units, because
 // the model contains its scales and encodings. A model counts as linear only if they reproduce its scores on real
 // samples, so its operators do not matter.
+import { correctLogits } from '#answers/outputs/probabilities.ts'
 import { type Coefficients, MAX_COEFFICIENTS, MAX_NAME_LENGTH } from '#insights/verdict/explanation.ts'
 import { getLossActivation } from '#training/configuration.ts'
 import type { DataDescription } from '#training/data/data-description.ts'
@@ -72,16 +73,9 @@ export async function findCoefficients(
   const terms = probes.map(({ term }, at) => ({ ...term, values: slopes[at] ?? [] }))
   return {
     ...describeScores(getLossActivation(loss), intercepts.length, description?.classes),
-    intercepts: removeClassWeights(intercepts, description?.classWeights),
+    intercepts: correctLogits(intercepts, description?.classWeights),
     terms,
   }
-}
-
-/** Undoes the shift that class weights cause in the intercepts. If there is only one intercept, it is class 1's. */
-function removeClassWeights(intercepts: readonly number[], weights: readonly number[] = []): number[] {
-  const [first = 1, second = 1] = weights
-  const factors = intercepts.length === 1 ? [second / first] : weights
-  return intercepts.map((intercept, index) => intercept - Math.log(factors[index] ?? 1))
 }
 
 function listProbes(groups: Draw['groups'], description: DataDescription | undefined): Probe[] {

@@ -61,8 +61,8 @@ function explainClasses(
   const { size } = pooled.target
   const [scores] = size === 2 ? (pooled.scores ?? []) : []
   const { index, scores: ranked } = scores ? choosePositive(scores) : { index: 1 }
-  const weight = (classWeights[index] ?? 1) / (classWeights[1 - index] ?? 1)
-  const curves = ranked && describeTwoClasses(ranked, samples, weight)
+  const curves =
+    ranked && describeTwoClasses(ranked, samples, index === 1 ? classWeights : classWeights.toReversed())
   const { confusion } = describeClasses(pooled, group.confusion, group.meanWeight)
   const rows = Array.from({ length: confusion.length / size }, (_, row) => ({
     label: getName(row),

@@ -1,4 +1,5 @@
 // Makes the precision-recall curve and the calibration from the histograms of a model's scores. Pure.
+import { correctLogits } from '#answers/outputs/probabilities.ts'
 import type { ClassScores } from '#federation/metrics/metric.ts'
 import { countScores, forEachThreshold } from '#federation/metrics/score-histogram.ts'
 import type { TwoClasses } from '#insights/verdict/explanation.ts'
@@ -31,15 +32,15 @@ export function choosePositive(scores: ClassScores): { index: number; scores: Cl
 }
 
 /**
- * Returns undefined if there are too few samples, or if all of them have the same class. `weight` is the factor by
- * which training with class weights inflated the odds of the positive class.
+ * Returns undefined if there are too few samples, or if all of them have the same class. `classWeights` are those of
+ * the negative and the positive class.
  */
 export function describeTwoClasses(
   weighted: ClassScores,
   samples: number,
-  weight = 1,
+  classWeights: readonly number[] = [],
 ): Omit<TwoClasses, 'positive'> | undefined {
-  const scores = { ...weighted, shift: Math.log(weight) }
+  const scores = { ...weighted, classWeights }
   const positives = countScores(scores.positives)
   const negatives = countScores(scores.negatives)
   if (positives === 0 || negatives === 0 || samples < 2 * MIN_CALIBRATION_SAMPLES) return undefined
@@ -73,7 +74,7 @@ export function describeTwoClasses(
 
 /** Joins neighboring scores, from the highest down. A remainder below `leastSize` joins the last bin. */
 function joinBins(
-  scores: ClassScores & { shift: number },
+  scores: ClassScores & { classWeights: readonly number[] },
   leastSize: number,
   isFull: (bin: Bin) => boolean,
 ): Bin[] {
@@ -85,7 +86,8 @@ function joinBins(
     if (!bin || (mayClose && bin.size >= leastSize && isFull(bin)))
       bins.push((bin = { positives: 0, size: 0, expected: 0, threshold: 0 }))
     const size = positives + negatives
-    bin.threshold = 1 / (1 + Math.exp(scores.shift - logOdds))
+    const [corrected = NaN] = correctLogits([logOdds], scores.classWeights)
+    bin.threshold = 1 / (1 + Math.exp(-corrected))
     bin.positives += positives
     bin.size += size
     bin.expected += size * bin.threshold
