@@ -122,20 +122,24 @@ export class StatisticsAccumulator {
 
   #addNoChange(observed: Observations, rows: number): void {
     // The baseline has no scores; the hub derives its ranking from the class counts.
-    this.#noChange ??= this.#createCollectors('scores')
+    this.#noChange ??= this.#createCollectors('scores', 'expectedCases')
     this.#forecastRows += countLabeledRows(observed.labels, rows)
     for (const collector of this.#noChange) collector.add(observed, rows)
   }
 
-  #createCollectors(except?: StatisticName): Collector[] {
-    const needed = selectMetrics(this.#settings, this.#target).flatMap(({ needs }) => needs ?? [])
+  #createCollectors(...except: StatisticName[]): Collector[] {
+    const needed: StatisticName[] = selectMetrics(this.#settings, this.#target).flatMap(
+      ({ needs }) => needs ?? [],
+    )
     // Baselines need the class counts, and the hub compares the outputs' counts with that of the errors.
     if (needed.includes('scores')) needed.push('classes')
     if (needed.includes('outputs')) needed.push('errors')
-    const { minimumSamples } = this.#settings
-    const names = [...new Set(needed)].filter((name) => name !== except)
+    const { minimumSamples, classWeights, measuresClassWeights } = this.#settings
+    // These sums include the class counts, so they go only with metrics that reveal those anyway.
+    if (measuresClassWeights && needed.includes('classes')) needed.push('expectedCases')
+    const names = [...new Set(needed)].filter((name) => !except.includes(name))
     return names.flatMap((name) => {
-      const collector = STATISTICS[name].collect(this.#target, minimumSamples)
+      const collector = STATISTICS[name].collect(this.#target, minimumSamples, classWeights)
       if (!collector || this.#minCount.count <= 1) return collector ?? []
       return UNDER_MIN_COUNT[name](collector, this.#target, this.#minCount) ?? []
     })

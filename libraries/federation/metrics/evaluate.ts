@@ -61,7 +61,11 @@ export async function evaluateWithStatistics(
   })
   const accumulator =
     settings &&
-    new StatisticsAccumulator(target, settings, toMinCount(request.minCount ?? 0, request.samples))
+    new StatisticsAccumulator(
+      target,
+      withClassWeights(settings, manifest),
+      toMinCount(request.minCount ?? 0, request.samples),
+    )
   const columns = (lastKnown?.length ?? 0) / count
   const onBatch: EvaluateRequest['onBatch'] = (batch) => {
     const { first, rows } = batch
@@ -78,6 +82,15 @@ export async function evaluateWithStatistics(
   if (!accumulator) return { samples, metrics }
   const hasRoughWeights = weights && blurred && isRough(weights, blurred)
   return { samples, metrics, statistics: accumulator.finish(sums.weight, hasRoughWeights) }
+}
+
+function withClassWeights(
+  settings: EvaluationSettings,
+  { classWeights }: LocalTrainer['manifest'],
+): EvaluationSettings {
+  return settings.correctsScores
+    ? { ...settings, classWeights: settings.classWeights ?? classWeights }
+    : settings
 }
 
 function withRaisedFloor(

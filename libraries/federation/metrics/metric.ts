@@ -32,6 +32,15 @@ export interface ClassScores {
   readonly negatives: ScoreHistogram
 }
 
+/** How often a class occurs, and how often the model expects it. */
+export interface ExpectedCases {
+  /** Proportional to the class's weight in training. */
+  readonly weight: number
+  readonly cases: number
+  /** The sum of the class's probabilities for each of `SHIFTS`. */
+  readonly expected: readonly number[]
+}
+
 export interface ErrorSums {
   readonly count: number
   readonly absolute: number
@@ -54,6 +63,8 @@ export interface Pooled {
   readonly classes?: readonly ClassCounts[] | undefined
   /** One entry per class or label; with two classes, only that of class 1. */
   readonly scores?: readonly ClassScores[] | undefined
+  /** One entry per class. */
+  readonly expectedCases?: readonly ExpectedCases[] | undefined
   readonly errors?: ErrorSums | undefined
   /** Only outputs that have labels. */
   readonly outputs?: readonly OutputMoments[] | undefined
@@ -75,7 +86,7 @@ export interface Metric<Name extends string = string> {
   /** When the metric is reported if `evaluation.metrics` is unset. */
   readonly byDefault: 'Always' | 'ForMasks' | 'Never'
   /** The statistic that `finalize` reads. */
-  readonly needs?: StatisticName
+  readonly needs?: Exclude<StatisticName, 'expectedCases'>
   /** Called only if `pooled` has the needed statistic. */
   readonly finalize: (pooled: Pooled) => Outcome
 }

@@ -11,6 +11,8 @@ export const UNDER_MIN_COUNT: Readonly<Record<StatisticName, Rule>> = {
   outputs: (collector) => collector,
   // Most bins hold the exact score of one sample, and wider bins would distort the AUC.
   scores: () => undefined,
+  // The sum for a rare class can be mostly one sample's probability.
+  expectedCases: () => undefined,
   classes: withoutSmallClasses,
 }
 

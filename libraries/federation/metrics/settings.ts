@@ -29,10 +29,19 @@ export const EvaluationSettings = z.object({
   minimumSamples: z.int().min(0),
   /** Absent: nodes send no anomaly scores. */
   anomalyQuantile: z.number().gt(0).max(1).optional(),
-  /** Whether the hub measures the class weights' effect and stores it in each version. Requires the metric `auc`. */
+  /** Whether to measure the class weights' effect. A plan has this only if its manifest asks; see `storesClassWeights`. */
   storesClassWeights: z.boolean().optional(),
 })
-export type EvaluationSettings = z.infer<typeof EvaluationSettings>
+
+/** How to correct scores for class weights. A plan never has these fields, because a site approves its settings. */
+interface ScoreCorrection {
+  /** Whether to use the class weights of the evaluated graphs if `classWeights` is absent. */
+  readonly correctsScores?: boolean | undefined
+  readonly classWeights?: readonly number[] | undefined
+  /** Whether to collect the sums from which the weights' effect is measured. */
+  readonly measuresClassWeights?: boolean | undefined
+}
+export type EvaluationSettings = z.infer<typeof EvaluationSettings> & ScoreCorrection
 
 /** Parses `LocalTraining.evaluation`. Throws if it is invalid. */
 export function readEvaluationSettings(json: string | undefined): EvaluationSettings | undefined {

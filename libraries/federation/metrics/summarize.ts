@@ -262,7 +262,7 @@ function summarizeGroup(group: Group, pooled: Pooled, { settings, declared }: Co
       ...computeBaseline(group, pooled, selected),
       ...classes,
       ...anomalies,
-      classWeights: settings.storesClassWeights ? measureClassWeights(pooled, group.meanWeight) : [],
+      classWeights: settings.storesClassWeights ? measureClassWeights(pooled, group) : [],
       notes: [...missing, ...computed.notes, ...classes.notes, ...anomalies.notes],
     },
   }

@@ -2,6 +2,7 @@
 import type { Statistic } from '../../wire/generated/tributary.ts'
 import { type Pooled, type StatisticName, type Target, TARGET_KINDS } from '../metric.ts'
 import { classes } from './classes.ts'
+import { expectedCases } from './expected-cases.ts'
 import { errors, outputs } from './numbers.ts'
 import { scores } from './scores.ts'
 import { increment, type Pool, readDense, type StatisticKind, toDense, type Vectors } from './statistic.ts'
@@ -9,6 +10,7 @@ import { increment, type Pool, readDense, type StatisticKind, toDense, type Vect
 export const STATISTICS: { [Name in StatisticName]: StatisticKind<NonNullable<Pooled[Name]>> } = {
   classes,
   scores,
+  expectedCases,
   errors,
   outputs,
 }

@@ -1,5 +1,6 @@
 // Histograms of each class's score among its positives and negatives. A score is the log-odds of the class, which
 // orders samples like its probability but does not saturate.
+import { correctLogits } from '#answers/outputs/probabilities.ts'
 import { sumBy } from '#util/sum.ts'
 import type { ClassScores, ScoreHistogram, Target } from '../metric.ts'
 import { coarsen, HistogramSum, RESOLUTION, toHistogram } from '../score-histogram.ts'
@@ -23,7 +24,8 @@ const CHUNK_SCORES = 2 ** 16
 export const scores: StatisticKind<ClassScores[]> = {
   marker: 'positives.0',
   limit: `the model has more than ${MAX_CLASSES} classes`,
-  collect: (target) => (target.size > MAX_CLASSES ? undefined : collectScores(target)),
+  collect: (target, _minimum, classWeights) =>
+    target.size > MAX_CLASSES ? undefined : collectScores(target, classWeights),
   isValid: (vectors, target, isAmount) =>
     target.size <= MAX_CLASSES &&
     listNames(target).every((name) => name in vectors && isHistogram(vectors, name, isAmount)),
@@ -91,7 +93,9 @@ class ScoreList {
   }
 }
 
-function collectScores(target: Target): Collector {
+/** With two classes, the correction for class weights changes no order, so only more classes need it. */
+function collectScores(target: Target, classWeights: readonly number[] | undefined): Collector {
+  const offsets = classWeights && findOffsets(classWeights)
   const rankings = countRankings(target)
   const lists = listNames(target).map((name) => ({ name, list: new ScoreList() }))
   const add = (ranking: number, isPositive: boolean, score: number, weight: number | undefined): void => {
@@ -107,18 +111,30 @@ function collectScores(target: Target): Collector {
           Math.min(Math.max(logits[at * width + index] as number, -MAX_LOGIT), MAX_LOGIT)
         if (width <= 2)
           add(at % rankings, label === 1, width === 1 ? read(0) : read(1) - read(0), weights?.[at])
-        else
-          for (const [index, score] of toLogOdds(width, read).entries())
-            add(index, label === index, score, weights?.[at])
+        else {
+          const row = Array.from({ length: width }, (_, index) => read(index))
+          for (const [index, score] of toLogOdds(
+            classWeights ? correctLogits(row, classWeights) : row,
+          ).entries())
+            add(index, label === index, score + (offsets?.[index] ?? 0), weights?.[at])
+        }
       }
     },
     finish: () => fitToLimit(lists.map(({ name, list }) => [name, list.finish()])),
   }
 }
 
+/**
+ * Nodes of 0.6.0 send uncorrected scores into the same histograms. These constants change no order, and keep both kinds
+ * on one scale: equal logits get the same score with and without the correction.
+ */
+function findOffsets(classWeights: readonly number[]): number[] {
+  const equal = classWeights.map(() => 0)
+  return toLogOdds(correctLogits(equal, classWeights)).map((score) => -Math.log(equal.length - 1) - score)
+}
+
 /** Each logit minus the log-sum-exp of the others. The largest is kept apart, or the others would vanish beside it. */
-function toLogOdds(classes: number, read: (index: number) => number): number[] {
-  const logits = Array.from({ length: classes }, (_, index) => read(index))
+function toLogOdds(logits: readonly number[]): number[] {
   const top = Math.max(...logits)
   const winner = logits.indexOf(top)
   const others = logits.toSpliced(winner, 1)

@@ -30,8 +30,11 @@ export interface StatisticKind<Sum> {
   readonly marker: string
   /** Why a node may send nothing although it was asked. */
   readonly limit?: string
-  /** @param minimum the fewest values that a mean may cover */
-  collect(target: Target, minimum: number): Collector | undefined
+  /**
+   * @param minimum the fewest values that a mean may cover
+   * @param classWeights the factors by which the model overstates each class's odds
+   */
+  collect(target: Target, minimum: number, classWeights?: readonly number[]): Collector | undefined
   /** Called only with well-formed vectors that include the marker. */
   isValid(vectors: Vectors, target: Target, isAmount: IsAmount): boolean
   createPool(target: Target): Pool<Sum>
