@@ -51,6 +51,11 @@ export const DataDescription = z.object({
   trainingWeights: z.array(z.number().positive()).optional().catch(undefined),
   /** Set if some entry of `classWeights` is an estimate, because its class could not be measured. */
   roughWeights: z.boolean().optional(),
+  /**
+   * If set, the file has the three keys above inside the key `correction`. Sites of 0.6.0 strip that key, but include
+   * the three in the digest that their owners pin, which would then change with every retraining.
+   */
+  nestsWeights: z.boolean().optional(),
   /** A single-output model predicts class 1 when its output exceeds this value. */
   threshold: z.number().optional(),
   /** What the prediction holds, if the EdgeModel declares it. */
@@ -73,13 +78,19 @@ export const ANOMALY_SCORE = 'anomaly_score'
 
 /** Version 2 added `inputs`, `holds` and `padding`. Writers omit `formatVersion` without them, so that no digest changes. */
 const FORMAT_VERSION = 2
+const Nested = z.looseObject({ correction: z.looseObject({}) })
 const Versioned = z.object({ formatVersion: z.number() })
 
 /** Returns a copy of the model with its description replaced. */
 export function withDescription(model: Uint8Array, description: DataDescription): Uint8Array {
   const padded = description.columns?.find(({ padding }) => padding)
   const version = (description.inputs ?? description.holds ?? padded) && { formatVersion: FORMAT_VERSION }
-  return withMetadata(model, DATA_KEY, JSON.stringify({ ...version, ...DataDescription.parse(description) }))
+  const { nestsWeights, ...flat } = DataDescription.parse(description)
+  const { classWeights, trainingWeights, roughWeights, ...others } = flat
+  const stored = nestsWeights
+    ? { ...others, correction: { classWeights, trainingWeights, roughWeights } }
+    : flat
+  return withMetadata(model, DATA_KEY, JSON.stringify({ ...version, ...stored }))
 }
 
 /** Returns undefined if the description is missing or malformed. Throws a ModelError if a newer release wrote it. */
@@ -97,5 +108,7 @@ export function parseDescription(value: string | undefined): DataDescription | u
         `this one reads version ${FORMAT_VERSION}. Upgrade it`,
     )
   }
-  return DataDescription.safeParse(stored).data
+  const nested = Nested.safeParse(stored).data
+  return DataDescription.safeParse(nested ? { ...nested.correction, ...nested, nestsWeights: true } : stored)
+    .data
 }

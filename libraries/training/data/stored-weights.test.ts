@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { DATA_KEY, readMetadata } from '../onnx/proto/metadata.ts'
 import { MLP, modelBytes } from '../testdata/models.ts'
 import { descriptionIn } from './data-description.ts'
 import { applyDataSettings } from './data.ts'
@@ -22,12 +23,20 @@ it.each([
   expect([classWeights, roughWeights]).toEqual([weights, rough])
 })
 
-it('keeps the weights of an imported version, and removes them in a campaign without any', () => {
-  const data = JSON.stringify({ classes: ['ok', 'fail'] })
-  const plain = applyDataSettings(modelBytes(MLP), data)
-  const unstored = { trained: TRAINED, measured: undefined, continues: true }
-  expect(withClassWeights(plain, unstored)).toBe(plain)
-  const weighted = withClassWeights(plain, { ...unstored, measured: BASE.classWeights })
-  expect(descriptionIn(applyDataSettings(weighted, data))).toMatchObject(BASE)
-  expect(withClassWeights(weighted, unstored)).toEqual(plain)
-})
+it.each([true, undefined])(
+  'keeps imported weights, and removes them in a campaign without any (nested: %s)',
+  (nestsWeights) => {
+    const data = JSON.stringify({ classes: ['ok', 'fail'] })
+    const plain = applyDataSettings(modelBytes(MLP), data)
+    const unstored = { trained: TRAINED, measured: undefined, continues: true, nestsWeights }
+    expect(withClassWeights(plain, unstored)).toBe(plain)
+    const weighted = withClassWeights(plain, { ...unstored, measured: BASE.classWeights })
+    const imported = applyDataSettings(weighted, data)
+    expect(descriptionIn(imported)).toMatchObject(BASE)
+    expect(JSON.parse(readMetadata(imported, DATA_KEY) ?? '')).toEqual({
+      classes: ['ok', 'fail'],
+      ...(nestsWeights ? { correction: BASE } : BASE),
+    })
+    expect(withClassWeights(weighted, unstored)).toEqual(plain)
+  },
+)

@@ -13,6 +13,7 @@ export interface WeightedTraining {
   readonly measured: readonly number[] | undefined
   /** Whether the campaign has trained the base version further, instead of replacing it. */
   readonly continues: boolean
+  readonly nestsWeights?: DataDescription['nestsWeights']
 }
 
 type StoredWeights = Pick<DataDescription, 'classWeights' | 'trainingWeights' | 'roughWeights'>
@@ -63,6 +64,10 @@ export function withClassWeights(model: Uint8Array, training: WeightedTraining):
   const base = descriptionIn(model)
   const weights = describeClassWeights(base, training)
   return (weights.classWeights ?? base?.classWeights)
-    ? withDescription(model, { ...base, ...weights })
+    ? withDescription(model, {
+        ...base,
+        ...weights,
+        nestsWeights: weights.classWeights && training.nestsWeights,
+      })
     : model
 }
