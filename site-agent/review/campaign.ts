@@ -122,18 +122,15 @@ export class CampaignJudge {
     const { policy, model, dataset, log } = facts
     const isDecided = async (id: string) => (await readDecision(this.#context.paths, id)) !== undefined
     const toQuestion = async (approval: SitePolicy['approval']) => {
-      const getId = (purpose: string | undefined): string =>
-        getDecisionId(
-          { ...assignment, purpose },
-          { model: model?.digest, dataset, log: log?.policy },
-          { approval },
-        )
-      const id = getId(assignment.purpose)
-      const without = getId(undefined)
+      const getId = (purpose: string | undefined, digest: string | undefined): string =>
+        getDecisionId({ ...assignment, purpose }, { model: digest, dataset, log: log?.policy }, { approval })
       // An owner who has decided without a purpose, as under release 0.4.0, has not relied on one.
-      const isCovered = id !== without && !(await isDecided(id)) && (await isDecided(without))
+      const ids = [assignment.purpose, undefined].flatMap((purpose) =>
+        listDigests(model).map((digest) => getId(purpose, digest)),
+      )
+      const decided = await Promise.all(ids.map(isDecided))
       return {
-        id: isCovered ? without : id,
+        id: ids.find((_, at) => decided[at]) ?? getId(assignment.purpose, model?.digest),
         review: describeCampaign({ ...facts, policy: { ...policy, approval } }),
       }
     }
@@ -199,7 +196,9 @@ export class CampaignJudge {
 
 /** A trainer's config can make its command do anything, so no policy waives its approval. */
 function needsApproval({ policy, model, trainer }: ReviewFacts): boolean {
-  return (
-    trainer !== undefined || !(policy.approval === 'Automatic' || policy.models.includes(model?.digest ?? ''))
-  )
+  const isPinned = listDigests(model).some((digest = '') => policy.models.includes(digest))
+  return trainer !== undefined || !(policy.approval === 'Automatic' || isPinned)
 }
+
+const listDigests = (model: ReviewFacts['model']): (string | undefined)[] =>
+  model?.formerDigest ? [model.digest, model.formerDigest] : [model?.digest]

@@ -27,7 +27,7 @@ const isOfForm = (key: string): boolean => key.startsWith(FORM_KEY) || key === '
 export async function identifyModel(
   file: Uint8Array,
   manifest: TrainingManifest | undefined,
-): Promise<{ digest: string; operators: string }> {
+): Promise<{ digest: string; formerDigest?: string; operators: string }> {
   if (!manifest)
     return { digest: computeDigest(file), operators: countOperators(decodeModel(file).graph?.node) }
   // Publishing also rewrites the graph, as it has done for every trained version.
@@ -37,9 +37,13 @@ export async function identifyModel(
   const metadata = model.metadataProps
     .filter(({ key }) => key !== DATA_KEY && !isOfForm(key))
     .map(({ key, value }) => [key, value])
-  const description = { ...descriptionIn(file), anomaly: undefined, threshold: undefined, reading: undefined }
+  const { classWeights, trainingWeights, roughWeights, nestsWeights, ...stored } = descriptionIn(file) ?? {}
+  const description = { ...stored, anomaly: undefined, threshold: undefined, reading: undefined }
   const graph = computeDigest(toBinary(ModelProtoSchema, { ...model, metadataProps: [] }))
-  return { digest: digestValue([graph, metadata, description]), operators: countOperators(nodes) }
+  const identity = { digest: digestValue([graph, metadata, description]), operators: countOperators(nodes) }
+  if (!classWeights || nestsWeights) return identity
+  const former = { ...description, classWeights, trainingWeights, roughWeights }
+  return { ...identity, formerDigest: digestValue([graph, metadata, former]) }
 }
 
 const countOperators = (nodes: readonly { opType: string }[] = []): string =>

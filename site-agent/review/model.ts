@@ -28,6 +28,8 @@ import type { SitePaths } from '../state.ts'
 const OwnModel = z.object({
   /** See model-digest.ts. */
   digest: z.string(),
+  /** Release 0.6.0 included a version's class weights in the digest. Owners' policies and decisions may still name that. */
+  formerDigest: z.string().optional(),
   operators: z.string(),
   parameters: z.int(),
   /** Only for trees: the integers in an update of round 1, and the most in a later one. */
