@@ -8,7 +8,7 @@ import type { FederatedRoundSpec } from './federated-round.ts'
 import { hasOldDefaults, withOldDefaults } from './old-defaults.ts'
 import { OLD_DEFAULTS, type Settings } from './settings-status.ts'
 import { getCampaignType } from './spec-access.ts'
-import { getTraining, type Split } from './training.ts'
+import { getTraining, hasClassWeights, type Split } from './training.ts'
 import { findMetricMismatch } from './until.ts'
 import { chooseClipping, isScaled, type ModelFacts } from './default-clipping.ts'
 import type { EffectiveSpec, StoredCampaign } from './spec-types.ts'
@@ -118,6 +118,14 @@ function completeTraining(
       ...getTraining(spec),
     },
   }
+}
+
+/**
+ * Whether versions store their class weights although the spec leaves that open. This is not written into the spec,
+ * because a written `true` also makes nodes send score histograms.
+ */
+export function storesWeightsByDefault({ training }: EffectiveSpec, isOld = false): boolean {
+  return !isOld && hasClassWeights(training) && training?.storeClassWeights === undefined
 }
 
 /** Explains why the campaign cannot train with what follows from the EdgeModel. */

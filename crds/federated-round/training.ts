@@ -84,7 +84,7 @@ export const Training = z
       .boolean()
       .optional()
       .describe(
-        "Lets you turn the model's scores into real probabilities. Training with `classWeights` inflates the scores of rare classes. If this field is true, each version stores a weight per class that measures this inflation. Twins, `tributary predict` and the charts of a simulation use these weights to correct the scores. The predicted class does not change, and agents still return uncorrected scores. To measure the weights, the hub collects histograms of the scores on each node's held-out samples. The stored weights reveal each class's share of the data.",
+        "Training with `classWeights` inflates the scores of rare classes. By default, each version stores a weight per class that measures this inflation, so that its probabilities are real ones. The predicted class does not change. The stored weights reveal each class's share of the data. With false, versions store none. With true, nodes also compute `auc`, and so send histograms of their held-out samples' scores.",
       ),
     augmentation: Augmentation.optional(),
     gradientClipping: z

@@ -75,6 +75,7 @@ const CampaignFields = z.object({
   evaluationDeadlineSeconds: seconds,
   offlineSeconds: seconds.optional(),
   need: ReleaseNeed.optional(),
+  storesWeightsByDefault: z.boolean().optional(),
   // Absent in plans persisted before zones were introduced.
   tiers: z.array(PlannedZone).max(MAX_ZONES).default([]),
   // Absent in plans persisted before this option was introduced.

@@ -740,7 +740,14 @@ export interface LocalTraining {
     | string
     | undefined;
   /** only in assignments; programs of 0.6.0 ignore it */
-  checks?: DataChecks | undefined;
+  checks?:
+    | DataChecks
+    | undefined;
+  /**
+   * Only in assignments. The node corrects its scores for the class weights of the graphs or the forest, and a node that
+   * trains also sends the sums that measure their effect. Programs of 0.6.0 ignore it.
+   */
+  correctsScores?: boolean | undefined;
 }
 
 /**
@@ -2502,7 +2509,14 @@ export interface CampaignPlan {
     | ReleaseNeed
     | undefined;
   /** JSON: what its versions store about raw values (answers/reading.ts); absent: as before */
-  reading?: string | undefined;
+  reading?:
+    | string
+    | undefined;
+  /**
+   * Versions store their class weights although the manifest does not ask for it. This is not in `training`, so that
+   * the terms that a site has approved stay the same.
+   */
+  storesWeightsByDefault?: boolean | undefined;
 }
 
 /** The nodes that only evaluate. They are not among the participants, and always connect to the hub. */
@@ -8119,6 +8133,7 @@ function createBaseLocalTraining(): LocalTraining {
     deadlineSeconds: undefined,
     trees: undefined,
     checks: undefined,
+    correctsScores: undefined,
   };
 }
 
@@ -8156,6 +8171,9 @@ export const LocalTraining: MessageFns<LocalTraining> = {
     }
     if (message.checks !== undefined) {
       DataChecks.encode(message.checks, writer.uint32(90).fork()).join();
+    }
+    if (message.correctsScores !== undefined) {
+      writer.uint32(320).bool(message.correctsScores);
     }
     return writer;
   },
@@ -8261,6 +8279,14 @@ export const LocalTraining: MessageFns<LocalTraining> = {
             message.checks = DataChecks.decode(reader, reader.uint32());
             continue;
           }
+          case 40: {
+            if (tag !== 320) {
+              break;
+            }
+
+            message.correctsScores = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -8291,6 +8317,7 @@ export const LocalTraining: MessageFns<LocalTraining> = {
     message.checks = (object.checks !== undefined && object.checks !== null)
       ? DataChecks.fromPartial(object.checks)
       : undefined;
+    message.correctsScores = object.correctsScores ?? undefined;
     return message;
   },
 };
@@ -21922,6 +21949,7 @@ function createBaseCampaignPlan(): CampaignPlan {
     offlineSeconds: undefined,
     need: undefined,
     reading: undefined,
+    storesWeightsByDefault: undefined,
   };
 }
 
@@ -22001,6 +22029,9 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
     }
     if (message.reading !== undefined) {
       writer.uint32(482).string(message.reading);
+    }
+    if (message.storesWeightsByDefault !== undefined) {
+      writer.uint32(320).bool(message.storesWeightsByDefault);
     }
     return writer;
   },
@@ -22218,6 +22249,14 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
             message.reading = reader.string();
             continue;
           }
+          case 40: {
+            if (tag !== 320) {
+              break;
+            }
+
+            message.storesWeightsByDefault = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -22270,6 +22309,7 @@ export const CampaignPlan: MessageFns<CampaignPlan> = {
       ? ReleaseNeed.fromPartial(object.need)
       : undefined;
     message.reading = object.reading ?? undefined;
+    message.storesWeightsByDefault = object.storesWeightsByDefault ?? undefined;
     return message;
   },
 };
