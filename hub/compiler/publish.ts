@@ -32,6 +32,7 @@ export async function publish(parts: PublishParts, output: WriteOutput): Promise
     trained: manifest.classWeights,
     measured: parts.classWeights,
     continues: true,
+    nestsWeights: parts.nestsWeights,
   })
   return finish(
     withTfliteForm(withAnomalyThreshold(withReading(weighted, parts.reading), parts.anomalyThreshold)),

@@ -17,7 +17,7 @@ import type { Deletions } from '../recovery/deletions.ts'
 export interface Publication
   extends
     Pick<VersionRecord, 'rounding' | 'coverage' | 'checks'>,
-    Pick<PublishParts, 'type' | 'formResults' | 'classWeights' | 'reading'> {
+    Pick<PublishParts, 'type' | 'formResults' | 'classWeights' | 'nestsWeights' | 'reading'> {
   readonly campaign: string
   readonly round: number
   readonly baseVersion: number
@@ -133,6 +133,7 @@ export function toPublishParts(blobs: PublisherContext['blobs'], publication: Pu
     anomalyThreshold: publication.anomalyThreshold,
     classWeights: publication.classWeights,
     reading: publication.reading,
+    nestsWeights: publication.nestsWeights,
     formResults: publication.formResults,
   }
 }

@@ -1,5 +1,6 @@
 // Builds the campaign plan for the hub. The plan is deterministic, so resending it is idempotent.
 import { getRounds, getCampaignType } from '#crds/federated-round/spec-access.ts'
+import { storesWeightsByDefault } from '#crds/federated-round/effective.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import type {
   CampaignPlan,
@@ -70,6 +71,7 @@ export function buildCampaignPlan(observed: Observation, parts: PlanParts): Camp
       model: observed.model?.spec,
       profiles: [...observed.profiles, ...(observed.evaluatorProfiles ?? [])].map(({ spec }) => spec),
     }),
+    ...(storesWeightsByDefault(campaign.spec, campaign.hasOldDefaults) && { storesWeightsByDefault: true }),
     ...(needsFacts(observed) && { tracksNodes: true }),
   }
 }

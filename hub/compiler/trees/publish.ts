@@ -22,7 +22,12 @@ export async function publishTrees(parts: PublishParts, output: WriteOutput): Pr
   const forest = decodeForest(descriptor.trees, await readFile(parts.parameters))
   const model = withReading(writeTrees(await readFile(parts.model), descriptor, forest), parts.reading)
   return output(
-    withClassWeights(model, { trained: forest.classWeights, measured: parts.classWeights, continues: false }),
+    withClassWeights(model, {
+      trained: forest.classWeights,
+      measured: parts.classWeights,
+      continues: false,
+      nestsWeights: parts.nestsWeights,
+    }),
   )
 }
 

@@ -234,9 +234,10 @@ function describeThresholds(model: Uint8Array, planned: PlannedData): DataDescri
 
 /** Keeps an imported file's class weights if it has one for each class. They apply by position, not by class name. */
 function keepClassWeights(model: Uint8Array, { classes }: PlannedData): DataDescription {
-  const { classWeights, trainingWeights, roughWeights } = tryCall(() => descriptionIn(model)) ?? {}
+  const { classWeights, trainingWeights, roughWeights, nestsWeights } =
+    tryCall(() => descriptionIn(model)) ?? {}
   return classWeights && classWeights.length === (classes ?? classWeights).length
-    ? { classWeights, trainingWeights, roughWeights }
+    ? { classWeights, trainingWeights, roughWeights, nestsWeights }
     : {}
 }
 
