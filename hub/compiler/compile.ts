@@ -6,6 +6,7 @@ import { formatList } from '#util/text/shorten.ts'
 import { compileForPod, estimateEvaluationPod, type PodModel } from '#training/compiler/memory/pod.ts'
 import { localRanges } from '#training/local-ranges.ts'
 import { assertNoRunningStatistics, FREEZE_STATISTICS } from '#training/compiler/privacy.ts'
+import { parseDescription } from '#training/data/data-description.ts'
 import { listUnlearnedScales, withLearnedScales } from '#training/data/data.ts'
 import { listSurveyedColumns } from '#training/data/learned-scales.ts'
 import {
@@ -117,13 +118,24 @@ async function compileFile(
   return withFormGraph(compiled, { ...settings, path, manifest: shared.manifest }, output)
 }
 
+/** The nodes correct their scores with the version's weights. With two classes, that would change no metric. */
+function withStoredWeights<Graphs extends Pick<CompiledModel, 'manifest'>>(
+  graphs: Graphs,
+  model: Model,
+): Graphs {
+  const { classWeights = [] } = parseDescription(model.dataDescription) ?? {}
+  const { manifest } = graphs
+  const applies = classWeights.length > 2 && classWeights.length === manifest.label.classes
+  return applies ? { ...graphs, manifest: { ...manifest, classWeights } } : graphs
+}
+
 async function compileModels(
   model: Model,
   { configuration, personalization, evaluationOnly, podLimitBytes }: CompileSettings,
 ): Promise<Omit<PodModel, 'shared'> & { shared: Omit<CompiledModel, 'report'> }> {
   if (evaluationOnly) {
     const shared = await compileEvaluation(model, JSON.parse(configuration || '{}'))
-    return { shared, podBytes: estimateEvaluationPod(model, shared) }
+    return { shared: withStoredWeights(shared, model), podBytes: estimateEvaluationPod(model, shared) }
   }
   const own = personalization === undefined ? undefined : Personalization.parse(JSON.parse(personalization))
   const parsed = JSON.parse(configuration) as TrainingConfigurationInput

@@ -166,7 +166,7 @@ const Common = z.strictObject({
   scoring: Scoring.optional(),
   /** Loss Model only: inputs of the evaluation graph to fill with uniform numbers in [0, 1). */
   evaluationUniforms: z.array(z.strictObject({ name, shape })).optional(),
-  /** Applied only to the training loss; evaluation weights all samples equally. */
+  /** Applied only to the training loss. In graphs that only evaluate, they are the weights that the version stores. */
   classWeights: ClassWeights.optional(),
   /** Training graph input [stepsPerCall, batch], int32: the sample indices of each step's batch. */
   rows: name,

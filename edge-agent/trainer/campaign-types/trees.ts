@@ -92,8 +92,12 @@ class TreeTrainer {
     }
     const rows =
       heldOut === samples.heldOut ? binned : new BinnedRows(descriptor.trees, heldOut, loadBoostingKernels())
+    const classWeights = grown.classWeights.length > 0 ? [...grown.classWeights] : undefined
     const result = await evaluateWithStatistics(
-      { manifest, evaluate: async (request) => await evaluateForest({ rows, forest, manifest }, request) },
+      {
+        manifest: { ...manifest, classWeights },
+        evaluate: async (request) => await evaluateForest({ rows, forest, manifest }, request),
+      },
       { parameters: new Float32Array(), samples: heldOut, minCount: job.minCount, signal },
       job.evaluation,
     )

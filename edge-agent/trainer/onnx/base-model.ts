@@ -13,8 +13,10 @@ import { ParameterFile } from './parameter-file.ts'
 export async function evaluateBaseModel(
   { graphs, parameters: path }: NonNullable<EvaluateJob['baseModel']>,
   { samples, signal }: Pick<StatisticsRequest, 'samples'> & { readonly signal: AbortSignal },
-  settings: EvaluateJob['evaluation'],
+  requested: EvaluateJob['evaluation'],
 ): Promise<Evaluation> {
+  // These graphs have the class weights that the version stores.
+  const settings = requested && { ...requested, correctsScores: true, measuresClassWeights: false }
   // The weights are in the graph, whose only parameter is unused.
   const parameters = await new ParameterFile().read(path, 1)
   return await withGraphErrors(signal, async () => {

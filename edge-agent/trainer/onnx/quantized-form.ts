@@ -49,7 +49,7 @@ async function compare(
   // A subset is at most half. Otherwise the difference from the round's evaluation could describe a single sample.
   const isWhole = heldOut.count <= MAX_SAMPLES
   const samples = isWhole ? heldOut : draw(heldOut, Math.min(MAX_SAMPLES, heldOut.count >> 1))
-  const settings = { ...request.settings, anomalyQuantile: undefined }
+  const settings = { ...request.settings, anomalyQuantile: undefined, measuresClassWeights: false }
   const run = async (parameters: Float32Array): Promise<Evaluation> =>
     await evaluateWithStatistics(form, { parameters, samples, signal: request.signal }, settings)
   const float32 = (isWhole ? request.float32 : undefined) ?? (await run(form.parameters.float32))

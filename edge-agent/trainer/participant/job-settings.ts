@@ -19,8 +19,16 @@ export function getDataSettings(
   }
 }
 
-export function getEvaluationSettings({ evaluation }: LocalTraining): Pick<EvaluateJob, 'evaluation'> {
-  return evaluation === undefined ? {} : { evaluation: readEvaluationSettings(evaluation) }
+export function getEvaluationSettings({
+  evaluation,
+  correctsScores,
+  holdoutFraction,
+}: LocalTraining): Pick<EvaluateJob, 'evaluation'> {
+  const settings = readEvaluationSettings(evaluation)
+  if (!settings) return {}
+  // A node that holds out all samples only evaluates, so it must not influence the version.
+  const correction = correctsScores && { correctsScores, measuresClassWeights: holdoutFraction < 1 }
+  return { evaluation: { ...settings, ...correction } }
 }
 
 export function getContainerSettings(

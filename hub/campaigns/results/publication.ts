@@ -1,13 +1,13 @@
 // Describes the model version that a finished round becomes.
 import { getPlanType, REFIT_HOLDOUT } from '#federation/campaign-types.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import { storesClassWeights } from '#federation/coordinator/campaign/training-settings.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import { type Published, findDeltaChain } from '#federation/coordinator/merging/delta-base.ts'
 import { parseTransfer } from '#federation/coordinator/plan/plan.ts'
 import { isPrivate } from '#federation/coordinator/plan/protection.ts'
 import type { FinishedRound } from '#federation/coordinator/store/results.ts'
 import { decodeDetails, findFinishedRound } from '#federation/coordinator/summary/finished-rounds.ts'
-import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import { toMechanism } from '#federation/privacy/settings-from-spec.ts'
 import { getUnit } from '#federation/privacy/unit.ts'
 import type { Spending } from '../../models/lineage-privacy.ts'
@@ -41,6 +41,7 @@ export function buildPublication(campaign: Campaign, number: number, published: 
     anomalyThreshold: decodeDetails(summary)?.anomalyThreshold,
     classWeights: findMeasuredWeights(plan, finished),
     reading: plan.reading,
+    nestsWeights: plan.storesWeightsByDefault,
     formResults: getFormResults(plan, finished),
     checks: start.checks,
     metrics: summary.metrics,
@@ -56,8 +57,8 @@ export function findMeasuredWeights(
   plan: Campaign['plan'],
   { summary }: FinishedRound,
 ): number[] | undefined {
-  const { evaluation, holdoutFraction } = plan.training.local
-  if (!readEvaluationSettings(evaluation)?.storesClassWeights) return undefined
+  const { holdoutFraction } = plan.training.local
+  if (!storesClassWeights(plan)) return undefined
   // A refit (a rerun that trains on 99 % of the samples) holds out too few samples to measure class weights: they may
   // all come from one incident.
   return holdoutFraction > REFIT_HOLDOUT ? (decodeDetails(summary)?.classWeights ?? []) : []

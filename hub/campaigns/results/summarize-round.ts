@@ -13,6 +13,7 @@ import {
   findBestRound,
   findNewestResults,
 } from '#federation/coordinator/summary/finished-rounds.ts'
+import { storesClassWeights } from '#federation/coordinator/campaign/training-settings.ts'
 import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import { EvaluationAggregator } from '#federation/metrics/summarize.ts'
 import type { Summaries } from '#hub/campaign-types/hub-type.ts'
@@ -136,7 +137,10 @@ async function summarize(
 
 export function createAggregator(plan: Campaign['plan']): EvaluationAggregator {
   const settings = readEvaluationSettings(plan.training.local.evaluation)
-  return new EvaluationAggregator(settings, getTrainer(plan)?.metrics)
+  return new EvaluationAggregator(
+    settings && { ...settings, storesClassWeights: storesClassWeights(plan) },
+    getTrainer(plan)?.metrics,
+  )
 }
 
 /** JSON cannot store other numbers. */

@@ -1,6 +1,7 @@
 // What a node trains with in a round. Assignments carry it, and the members of a masked group sign it.
 import { getPlanType } from '#federation/campaign-types.ts'
 import { isQuantized } from '#federation/codecs/configuration.ts'
+import { readEvaluationSettings } from '#federation/metrics/settings.ts'
 import type { LocalTraining, ScoredBase, TrainAssignment } from '#federation/wire/generated/tributary.ts'
 import { toCompiledGraphs } from '#federation/wire/graphs.ts'
 import { getGuarantee, isPrivate } from '../plan/protection.ts'
@@ -72,7 +73,23 @@ export function toScoredBase(base: StartRecord['scoredBase']): ScoredBase | unde
 
 /** Uses the scheduled learning rate that was fixed when the round opened. */
 export function getLocalTraining(campaign: Campaign, { attempt }: Round): LocalTraining {
-  return { ...campaign.plan.training.local, learningRate: attempt.learningRate, ...getDataChecks(campaign) }
+  return {
+    ...campaign.plan.training.local,
+    learningRate: attempt.learningRate,
+    ...getDataChecks(campaign),
+    ...getScoreCorrection(campaign),
+  }
+}
+
+export function storesClassWeights({ storesWeightsByDefault, training }: Campaign['plan']): boolean {
+  return (
+    storesWeightsByDefault ?? readEvaluationSettings(training.local.evaluation)?.storesClassWeights ?? false
+  )
+}
+
+/** Nodes correct their scores only if `predict` will correct those of the published version. */
+export function getScoreCorrection({ plan }: Campaign): Pick<LocalTraining, 'correctsScores'> {
+  return storesClassWeights(plan) ? { correctsScores: true } : {}
 }
 
 /** Protected pods ignore limits. They are removed here too, so that simulated devices behave alike. */

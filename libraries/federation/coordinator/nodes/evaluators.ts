@@ -15,7 +15,7 @@ import { TrainerReport } from '../../trainer/report.ts'
 import { awaitsScore, isOutdatedEvaluator } from '../campaign/awaited-scores.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
-import { getDataChecks, getKeptParameters } from '../campaign/training-settings.ts'
+import { getDataChecks, getKeptParameters, getScoreCorrection } from '../campaign/training-settings.ts'
 import { withLimits } from '../plan/trainer-limits.ts'
 import { getTrainer } from '../planned-trainer.ts'
 import type { StartRecord } from '../store/records.ts'
@@ -59,7 +59,8 @@ function describeBase(
   // With its own graphs, the base version runs on the built-in engine.
   const local = {
     ...campaign.plan.training.local,
-    ...(start.scoredBase && { trees: undefined }),
+    ...getScoreCorrection(campaign),
+    ...(start.scoredBase && { trees: undefined, correctsScores: true }),
     ...getDataChecks(campaign),
   }
   return {
@@ -79,7 +80,7 @@ function describeRound(campaign: Campaign, start: StartRecord, round: Round): Ev
     graphs: toCompiledGraphs(start.graphs),
     parameters: round.result?.parameters,
     training: withLimits(
-      holdOutAll({ ...training.local, ...getDataChecks(campaign) }),
+      holdOutAll({ ...training.local, ...getDataChecks(campaign), ...getScoreCorrection(campaign) }),
       round.attempt,
       evaluationDeadlineSeconds,
     ),

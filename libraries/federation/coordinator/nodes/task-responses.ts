@@ -38,7 +38,7 @@ export const EVALUATION_ROUND: RoundKind = {
         graphs: campaign.start && toCompiledGraphs(campaign.start.graphs),
         parameters: attempt.base,
         deltas: [],
-        training: withLimits(campaign.plan.training.local, attempt),
+        training: withLimits({ ...campaign.plan.training.local, correctsScores: true }, attempt),
       },
     })),
   validate(plan, result) {
