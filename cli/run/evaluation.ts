@@ -12,7 +12,13 @@ import type { TrainingManifest } from '#training/manifest.ts'
 import type { Labels, SampleSource } from '#training/runtime/sample-source.ts'
 import { newBatch, sequentialIndices } from '#training/runtime/samples.ts'
 import { formatAnomalyRates, formatScores } from '../output/scores.ts'
-import { countInputs, createFilePredictor, predictOutput, type ServedPrediction } from './inference.ts'
+import {
+  countInputs,
+  createFilePredictor,
+  fetchClassWeights,
+  predictOutput,
+  type ServedPrediction,
+} from './inference.ts'
 import { OutputScorer } from './score.ts'
 
 /** Limits on one request. */
@@ -47,6 +53,7 @@ export async function scoreAgent(agent: string, test: AgentTest): Promise<AgentS
     if (typeof samples === 'string') throw new Error(samples)
     const { source, anomalies } = samples
     const anomalyScores: number[] = []
+    const settings = { ...toSettings(spec), classWeights: await fetchClassWeights(agent, test.model) }
     let scorer: OutputScorer | undefined
     for await (const [indices, { scores, shape, rows }] of predictAll(agent, test, samples)) {
       if (scores) {
@@ -55,7 +62,7 @@ export async function scoreAgent(agent: string, test: AgentTest): Promise<AgentS
       }
       const batch = selectLabeled(source, indices)
       const output = { holds: test.holds, shape, values: Float64Array.from(rows.flat(), toNumber) }
-      scorer ??= new OutputScorer(manifest, toSettings(spec), source.lastKnown !== undefined)
+      scorer ??= new OutputScorer(manifest, settings, source.lastKnown !== undefined)
       scorer.add(output, { ...batch, y: await readLabels(batch, manifest) })
     }
     if (!scorer) return { text: formatAnomalyScores(anomalyScores, test.anomalyThreshold, anomalies) }

@@ -17,6 +17,7 @@ interface ModelMetadata {
   versions: string[]
   inputs: TensorMetadata[]
   outputs: TensorMetadata[]
+  parameters?: { class_weights?: number[] }
 }
 
 export interface Prediction {
@@ -40,6 +41,10 @@ async function fetchModelMetadata(agent: string, model: string): Promise<ModelMe
 
 export async function fetchServedVersion(agent: string, model: string): Promise<number> {
   return Number((await fetchModelMetadata(agent, model)).versions[0])
+}
+
+export async function fetchClassWeights(agent: string, model: string): Promise<number[] | undefined> {
+  return (await fetchModelMetadata(agent, model)).parameters?.class_weights
 }
 
 export async function countInputs(agent: string, model: string): Promise<number> {

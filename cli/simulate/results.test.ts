@@ -51,21 +51,54 @@ it.each(['--model trees', '--model linear'])(
     }
     await init(row, 1500, flags)
     editCampaign(/rounds: \d+/, 'rounds: 8')
+    editCampaign(', auc]', ']')
     expect(await run('simulate f --out out')).toMatch(/finds \d+ of \d+ in the rare class "fail", and/)
     const real = await predict()
     const cases = real.rows.filter(([label]) => label === 'fail').length
     const toRatio = (rows: string[][]): number => sumBy(rows, ([, , fail]) => Number(fail)) / cases
+    expect(real.notes).not.toContain('guess')
     expect(Math.abs(toRatio(real.rows) - 1)).toBeLessThan(0.2)
     const { verdict } = { ...(await readRuns(join(dir, 'f'))).sources[0] }
     const { calibration = [] } = verdict?.explanation?.twoClasses ?? {}
     expect(sumBy(calibration, ({ predicted }) => predicted) / calibration.length).toBeLessThan(0.05)
 
-    editCampaign('storeClassWeights: true', '')
+    editCampaign(/( +)classWeights: \w+/, '$&\n$1storeClassWeights: false')
     await run('simulate f --out out --skip-alone')
     const weighted = await predict()
     expect(weighted.notes).toContain('its probabilities overstate a rare class')
     expect(toRatio(weighted.rows)).toBeGreaterThan(2)
     expect(weighted.rows.map(([, name]) => name)).toEqual(real.rows.map(([, name]) => name))
+  },
+)
+
+it.each(['--model trees', '--model linear'])(
+  'computes auc from the probabilities that predict gives: %s',
+  async (flags) => {
+    const classes = ['late', 'lost', 'ok']
+    const row: Job['row'] = (index) => {
+      const y = index % 50 === 0 ? 'lost' : index % 3 === 0 ? 'late' : 'ok'
+      return { p: noise(index) + Number(y === 'late') / 2, q: noise(index, 1) + Number(y === 'lost') / 2, y }
+    }
+    await init(row, 1500, flags)
+    editCampaign(/rounds: \d+/, 'rounds: 6')
+    editCampaign(/classWeights: \w+/, 'classWeights: Balanced')
+    editCampaign(/metrics: .*/, 'metrics: [auc]')
+    await run('simulate f --out out')
+    const { rows } = await predict()
+    const aucs = classes.map((name, index) => {
+      const list = (isCase: boolean): number[] =>
+        rows.flatMap((cells) => ((cells[0] === name) === isCase ? Number(cells[2 + index]) : []))
+      const cases = list(true)
+      const others = list(false)
+      const wins = sumBy(cases, (p) => sumBy(others, (other) => (1 + Math.sign(p - other)) / 2))
+      return wins / cases.length / others.length
+    })
+    const { metrics } = JSON.parse(readFileSync(join(dir, 'out/f.test.json'), 'utf8')) as {
+      metrics: { auc: number }
+    }
+    const { verdict } = { ...(await readRuns(join(dir, 'f'))).sources[0] }
+    for (const reported of [metrics.auc, verdict?.overall.federated ?? NaN])
+      expect(Math.abs(reported - sumBy(aucs, (auc) => auc / classes.length))).toBeLessThan(1e-3)
   },
 )
 

@@ -232,7 +232,7 @@ async function runToCompletion(
   const run: SimulationRun = new SimulationRun({
     ...world,
     lookahead: LOOKAHEAD_PER_THREAD * pool.threads,
-    evaluateOnTestSet: async (digest) => (await evaluate(digest, 'Draw'))?.metrics,
+    evaluateOnTestSet: async (parameters, round) => (await evaluate({ parameters, round }, 'Draw'))?.metrics,
     onRound,
     onStatus: async (resource) => {
       latest = resource
@@ -286,8 +286,8 @@ async function buildFinalResult(
   const chosen = status?.publishedRound ?? lastFinite?.round
   const final = rounds.find(({ round }) => round === chosen) ?? rounds.at(-1)
   if (!final || status?.phase !== 'Completed') return undefined
-  const { round, parameters } = final
-  const test = await evaluate(parameters, 'All')
+  const { round } = final
+  const test = await evaluate(final, 'All')
   const testStatus =
     test &&
     toEvaluationStatus({ ...test, round, evaluations: 1 }, plan.model && getClassNames(plan.model.spec))

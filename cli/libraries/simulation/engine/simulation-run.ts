@@ -44,7 +44,7 @@ export interface SimulationRunParts extends WithCryptography {
   readonly traffic: Traffic
   /** How many upcoming events are computed in advance. */
   readonly lookahead: number
-  readonly evaluateOnTestSet: (parameters: string) => Promise<FinishedRound['test']>
+  readonly evaluateOnTestSet: (parameters: string, round: number) => Promise<FinishedRound['test']>
   readonly onRound: (round: FinishedRound) => void
   /** Called whenever the operator has nothing left to do. */
   readonly onStatus?: ((campaign: FederatedRoundResource) => Promise<void>) | undefined
@@ -209,7 +209,7 @@ export class SimulationRun {
         seconds: (round.closedUnixMs - this.#startedMs) / 1000,
         ...traffic,
         parameters: round.parametersDigest,
-        test: await evaluateOnTestSet(round.parametersDigest),
+        test: await evaluateOnTestSet(round.parametersDigest, round.round),
       })
     }
   }

@@ -12,7 +12,7 @@ export interface AloneSettings extends NodeSettings {
   /** Paths of the starting version with its surveyed scales, the campaign's graph descriptor and its result. */
   readonly files: { readonly model: string; readonly manifest: string; readonly parameters: string }
   readonly evaluation: EvaluationSettings
-  /** For each class, the factor by which training inflated its scores. Set only with `training.storeClassWeights`. */
+  /** For each class, the factor by which training inflated its scores. Absent if the versions store no weights. */
   readonly measuredWeights?: readonly number[] | undefined
   readonly survey: SurveyPlan | undefined
   readonly test: TestSet | undefined
@@ -31,6 +31,8 @@ export interface Learner extends AsyncDisposable {
   readonly predictor: Predictor
   /** The model that the node starts from. */
   readonly initial: Float32Array
+  /** The class weights that the node trains with. */
+  readonly classWeights?: readonly number[] | undefined
   /** @throws TrainingDiverged */
   readonly train: (parameters: Float32Array, round: AloneRound) => Promise<Float32Array>
 }

@@ -12,7 +12,7 @@ import { RecordCache } from '#util/cache/record-cache.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { type DataDescription, descriptionIn } from '#training/data/data-description.ts'
 import { describeClassWeights } from '#training/data/stored-weights.ts'
-import type { AloneEngine, AloneRound, AloneSettings } from './alone-engine.ts'
+import type { AloneEngine, AloneRound, AloneSettings, Learner } from './alone-engine.ts'
 import { trainRounds } from './best-round.ts'
 import { collectEvidence, type Evidence } from './evidence.ts'
 import { type ImportanceJob, measureImportance } from './importance.ts'
@@ -65,9 +65,13 @@ export interface AloneResult extends Scored {
 
 export type AloneReply = AloneResult | { readonly kind: 'measured'; readonly inputs: Inputs | undefined }
 
+type ClassWeights = readonly number[] | undefined
+
 interface Shared {
   readonly engine: AloneEngine
   readonly description: DataDescription | undefined
+  /** The class weights of the version that the campaign started from. */
+  readonly baseWeights: ClassWeights
   readonly test: ScoredSamples | undefined
   readonly warnings: readonly string[]
 }
@@ -79,10 +83,14 @@ const ENGINES: Record<ComparedType, (settings: AloneSettings, model: Uint8Array)
   TreeTraining: loadTreeEngine,
 }
 
+type ModelName = 'start' | 'alone' | 'federated'
+
 interface Models {
   readonly start: Float32Array | undefined
   readonly alone: BlockParameters
   readonly federated: Float32Array
+  /** Each model's scores are corrected with its own weights. */
+  readonly classWeights: Readonly<Record<ModelName, ClassWeights>>
 }
 type Others = Omit<Scored['blocks'], 'alone'>
 
@@ -120,8 +128,15 @@ export class AloneTrainer {
     await using learner = await engine.openLearner(samples, signal)
     const context = { trainer: learner.predictor, settings, signal }
     const plan = { node: job.node, spec, rounds, patience: engine.patience, heldOut: samples.heldOut }
-    const { parameters: alone, byBlock, warnings, count } = await trainRounds(plan, learner, context)
-    const models = { start, alone, federated }
+    const weighted = withClassWeights(context, getOwnWeights(learner, shared))
+    const { parameters: alone, byBlock, warnings, count } = await trainRounds(plan, learner, weighted)
+    const measured = await measureAlone(samples.heldOut, alone, weighted)
+    const classWeights = {
+      start: shared.baseWeights,
+      alone: measured,
+      federated: shared.description?.classWeights,
+    }
+    const models = { start, alone, federated, classWeights }
     const onTestSet = test && (await evaluateModels(test, models, context, this.#onTestSet))
     if (!personal) this.#onTestSet = onTestSet?.blocks
     const own = test?.anomalies
@@ -165,7 +180,7 @@ export class AloneTrainer {
       continues: engine.start !== undefined,
     }
     const description = { ...base, ...describeClassWeights(base, training) }
-    const shared = { engine, description, warnings: [] }
+    const shared = { engine, description, baseWeights: base?.classWeights, warnings: [] }
     try {
       const reading = { manifest: engine.manifest, cache: this.#cache, signal }
       return { ...shared, test: test && (await openTestSet(test, this.#settings.split, reading)) }
@@ -185,6 +200,33 @@ function listRounds({ node, rounds }: AloneJob, { countRounds }: AloneEngine, se
   return all.map((each) => ({ ...each, seed: roundSeed(seed, each.round, node) }))
 }
 
+function withClassWeights(context: EvaluationContext, classWeights: ClassWeights): EvaluationContext {
+  return { ...context, settings: { ...context.settings, classWeights } }
+}
+
+/** A node alone corrects its scores only if the campaign does. */
+const getOwnWeights = ({ classWeights }: Learner, { description }: Shared): ClassWeights =>
+  description?.classWeights && classWeights
+
+/** Returns the class weights that the node's own model would store, if they can change a metric. */
+async function measureAlone(
+  { source }: ScoredSamples,
+  parameters: Float32Array,
+  context: EvaluationContext,
+): Promise<ClassWeights> {
+  const { classWeights: trained = [] } = context.settings
+  if (trained.length <= 2) return undefined
+  const settings = {
+    minimumSamples: 0,
+    classWeights: trained,
+    measuresClassWeights: true,
+    storesClassWeights: true,
+  }
+  const evaluation = await evaluateSamples(source, parameters, { ...context, settings })
+  const measured = summarizeEvaluations([evaluation], settings).details.classWeights
+  return describeClassWeights(undefined, { trained, measured, continues: false }).classWeights
+}
+
 /** @param known the results that do not depend on the node, if they have been computed */
 async function evaluateModels(
   scored: ScoredSamples,
@@ -193,8 +235,10 @@ async function evaluateModels(
   known?: Others,
 ): Promise<Scored> {
   const { weights, ...source } = scored.source
-  const evaluate = async (model: keyof Models, samples = scored) =>
-    models[model] ? await evaluateBlocks(samples, models[model], context) : []
+  const evaluate = async (model: ModelName, samples = scored) =>
+    models[model]
+      ? await evaluateBlocks(samples, models[model], withClassWeights(context, models.classWeights[model]))
+      : []
   const federated = known?.federated ?? (await evaluate('federated'))
   return {
     scoredOn: 'HeldOut',

@@ -38,6 +38,7 @@ it('scores no block with a round that this block has chosen', async () => {
   const plan = { node: 'a', spec, rounds, heldOut }
   const { parameters, byBlock } = await trainRounds(plan, learner, {
     trainer,
+    settings: { minimumSamples: 0 },
   } as unknown as EvaluationContext)
   expect([parameters, ...[0, 1, 2, 3].map(byBlock)].map(([round]) => round)).toEqual([2, 1, 2, 2, 2])
 })

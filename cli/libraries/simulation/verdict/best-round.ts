@@ -74,7 +74,7 @@ export async function trainRounds(
 
 /** Returns a function that scores a model: first on all folds together, and then with each fold left out in turn. */
 function createScorer({ source, blocks }: ScoredSamples, metric: string, context: EvaluationContext) {
-  const settings = { metrics: [metric], minimumSamples: 0 }
+  const settings = { metrics: [metric], minimumSamples: 0, classWeights: context.settings.classWeights }
   const folds = [...Map.groupBy(blocks, (_, block) => block % FOLDS).values()].map((members) => {
     const heldOut = Uint32Array.from(members.flatMap((block) => [...block])).sort()
     return applySplit(source, { training: new Uint32Array(), heldOut }).heldOut

@@ -45,6 +45,7 @@ export async function loadNetworkEngine(settings: AloneSettings, model: Uint8Arr
       return {
         ...loaded,
         initial: start,
+        classWeights: weights,
         async train(parameters, { learningRate, seed }) {
           const request = {
             samples,

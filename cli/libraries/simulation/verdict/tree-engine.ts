@@ -47,6 +47,7 @@ export async function loadTreeEngine(settings: AloneSettings, model: Uint8Array)
       return {
         ...opened,
         initial: toParameters(plantForest(shape, { ...surveyed, labelScale: { center, width } })),
+        classWeights: surveyed.classWeights,
         async train(parameters, { seed }) {
           const forest = toForest(descriptor, parameters)
           return toParameters(growForest(shape, forest, await histograms.count(forest, seed, signal)))
