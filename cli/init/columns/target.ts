@@ -124,12 +124,6 @@ function toForecast(label: Profile, ahead: number): Target {
   return { ...target, task: 'forecast', output: { ...target.output, ahead }, reason }
 }
 
-const STORED_WEIGHTS = set(
-  'campaign.training.storeClassWeights',
-  true,
-  "With the weights in the model file, predict gives real probabilities. They reveal each class's share.\nTo measure them, the hub gets the scores of the held-out rows, as it does for auc.",
-)
-
 /** Chooses the loss, the class weights and the metrics. With times or windows, groups are not held out by default. */
 export function proposeScoring(target: Target, holdsOutGroups = false): Decision[] {
   const { classes } = target
@@ -142,10 +136,10 @@ export function proposeScoring(target: Target, holdsOutGroups = false): Decision
   const imbalance = describeImbalance(target)
   // The first metric decides the verdict.
   const shares = ['accuracy', 'balancedAccuracy'] as const
-  const ranking = classes.length === 2 ? (['auc'] as const) : []
+  const ranking = classes.length === 2 || imbalance ? (['auc'] as const) : []
   return [
     set('campaign.training.loss', { type: 'SoftmaxCrossEntropy' }, 'The model predicts a class.'),
-    ...(imbalance ? [set('campaign.training.classWeights', 'SquareRoot', imbalance), STORED_WEIGHTS] : []),
+    ...(imbalance ? [set('campaign.training.classWeights', 'SquareRoot', imbalance)] : []),
     ...held,
     set(
       'campaign.evaluation.metrics',

@@ -62,7 +62,7 @@ describe('--model trees', () => {
 
   it('balances a rare class, and stores the weights for real probabilities', async () => {
     const { spec } = await write({ model: 'trees', label: 'state' })
-    expect(spec?.training).toMatchObject({ classWeights: 'Balanced', storeClassWeights: true })
+    expect(spec?.training).toMatchObject({ classWeights: 'Balanced' })
   })
 
   it('holds out only a tenth of the rows of large nodes, with the same split', async () => {

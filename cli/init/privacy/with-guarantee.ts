@@ -80,7 +80,7 @@ function proposeCampaign(proposal: Draft, choice: ModelChoice, epsilon: number):
   const units = [...(groups ?? rows).values()]
   const steps = chooseSteps({ epsilon, units, inputs, pace: choosePace(proposal, choice) })
   const { rounds, delta, samplingRate, maximumNorm, learningRate, batchSize, holdoutFraction } = steps
-  const { classWeights: _weights, storeClassWeights: _stores, ...training } = campaign.training ?? {}
+  const { classWeights: _weights, ...training } = campaign.training ?? {}
   const hasAccuracy = training.loss?.type !== 'MeanSquaredError'
   const unit = groupBy ? 'group' : 'row'
   const minUpdates = Math.ceil(QUORUM * rows.size)
