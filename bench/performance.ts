@@ -161,7 +161,9 @@ export const PERFORMANCE: Page = {
     },
     serving: {
       text:
-        'CPU time of the whole server process per request, from one client on loopback, after a warm-up. KServe ' +
+        'CPU time of the whole server process per request, on loopback, after a warm-up. FastAPI is the smallest ' +
+        'service that a user would write, without any checks. It gets eight connections, and the trees and the network ' +
+        'that `init` proposes for 30 columns. KServe gets one connection, and ' +
         'runs ONNX Runtime in a Python model, with its per-request logs turned off. ResNet-18 has random weights.',
     },
     predict: {

@@ -1,6 +1,6 @@
 /*
- * Compares the agent's CPU time per request with KServe's and with bare ONNX Runtime's, all on one thread and with the
- * same model files. The systems take turns, and each figure is the median of the turns' ratios.
+ * Compares the agent's CPU time per request with FastAPI's, KServe's and bare ONNX Runtime's, all on one thread and with
+ * the same model files. The systems take turns, and each figure is the median of the turns' ratios.
  * node bench/serving/main.ts [--out FILE]
  */
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -10,6 +10,7 @@ import { join } from 'node:path'
 import { type Row, report, row } from '#build/report/rows.ts'
 import { createPreprocessor } from '#data-readers/media/media.ts'
 import { getBenchmarkPython, readPins, readRequirements } from '#e2e/clients/python-venv.ts'
+import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
 import { applyDataSettings } from '#training/data/data.ts'
 import { InferenceSession, Tensor } from '#training/onnx/onnx-runtime.ts'
@@ -17,8 +18,10 @@ import { InferenceSession, Tensor } from '#training/onnx/onnx-runtime.ts'
 import { denseModel, residualNetwork } from '../models.ts'
 import { cpuSeconds } from '../processes.ts'
 import { median } from '../statistics.ts'
+import { compareCommands, GAUGE } from './commands.ts'
 import { binaryRequest, drawJpeg, fetchScores, type InferenceRequest, jsonRequest, send } from './requests.ts'
-import { type Server, startAgent, startKServe, waitForModels } from './servers.ts'
+import { saveModels, type Server, startAgent, startKServe, startService, waitForModels } from './servers.ts'
+import { compareThroughput, trainModels } from './throughput.ts'
 
 const REQUIREMENTS = new URL('requirements.txt', import.meta.url)
 const COLUMNS = 90
@@ -54,13 +57,22 @@ const python = await getBenchmarkPython(await readRequirements(REQUIREMENTS))
 const folder = mkdtempSync(join(tmpdir(), 'tributary-serving-'))
 const servers: Server[] = []
 try {
-  const agent = await startAgent(folder, MODELS)
+  const models = { ...MODELS, ...(await trainModels(folder)), gauge: GAUGE }
+  saveModels(folder, models)
+  const agent = await startAgent(folder, models)
   servers.push(agent)
-  const kserve = await startKServe(folder, MODELS, python)
-  servers.push(kserve)
-  for (const server of servers) await waitForModels(server, MODELS)
-  const rows = [...(await compareTable(agent, kserve)), ...(await compareImage(agent, kserve))]
-  report({ rows, versions: await readPins(REQUIREMENTS, ['kserve', 'onnxruntime']) })
+  const kserve = startKServe(folder, python, await findStablePort())
+  const plain = startService(folder, python, 'plain', await findStablePort())
+  const uvloop = startService(folder, python, 'uvloop', await findStablePort())
+  servers.push(kserve, plain, uvloop)
+  for (const server of servers) await waitForModels(server, models)
+  const rows = [
+    ...(await compareThroughput({ agent, plain, uvloop })),
+    await compareCommands(folder, agent, python),
+    ...(await compareTable(agent, kserve)),
+    ...(await compareImage(agent, kserve)),
+  ]
+  report({ rows, versions: await readPins(REQUIREMENTS, ['fastapi', 'kserve', 'onnxruntime']) })
 } finally {
   for (const server of servers) await server.stop()
   rmSync(folder, { recursive: true })

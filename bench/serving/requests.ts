@@ -1,4 +1,4 @@
-// Builds the benchmark's requests, and sends them one at a time over a persistent connection.
+// Builds the benchmark's requests, and sends them over persistent connections.
 import { once } from 'node:events'
 import { Agent, type IncomingMessage, request } from 'node:http'
 import { buffer } from 'node:stream/consumers'
@@ -7,7 +7,7 @@ import { encodeJpeg } from '#data-readers/media/encode.ts'
 import { Random } from '#training/random.ts'
 
 const JSON_LENGTH = 'inference-header-content-length'
-const CONNECTIONS = new Agent({ keepAlive: true, maxSockets: 1 })
+const CONNECTIONS = new Agent({ keepAlive: true })
 
 export interface InferenceRequest {
   readonly model: string

@@ -1,4 +1,4 @@
-// Starts the agent and KServe with the same model files, on loopback.
+// Starts the agent and its peers with the same model files, on loopback.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -8,6 +8,7 @@ import { NO_TELEMETRY } from '#e2e/clients/python-venv.ts'
 import { startEdgeProcess } from '#edge-agent/testing/edge-process.ts'
 import { publish, SIGNING } from '#edge-agent/testing/published-models.ts'
 import { ScriptedDistribution } from '#edge-agent/testing/scripted-distribution.ts'
+import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 
 import { killTree, startProcess } from '../processes.ts'
@@ -23,7 +24,11 @@ export interface Server {
   readonly stop: () => Promise<unknown>
 }
 
-export async function startAgent(folder: string, models: Models): Promise<Server> {
+export interface Agent extends Server {
+  readonly hub: HubEndpoint
+}
+
+export async function startAgent(folder: string, models: Models): Promise<Agent> {
   // Use the bundle, as the image does: running TypeScript directly loads a compiler into each thread.
   await bundleImages()
   const distribution = await ScriptedDistribution.start()
@@ -43,14 +48,28 @@ export async function startAgent(folder: string, models: Models): Promise<Server
     await kill('SIGKILL')
     distribution.hub.close()
   }
-  return { pid, port, log, stop }
+  return { pid, port, log, stop, hub: distribution.hub.endpoint }
 }
 
-export async function startKServe(folder: string, models: Models, python: string): Promise<Server> {
+/** The peers serve the files of a folder. */
+export function saveModels(folder: string, models: Models): void {
   for (const [name, model] of Object.entries(models)) writeFileSync(join(folder, `${name}.onnx`), model)
-  const port = await findStablePort()
-  const args = [join(import.meta.dirname, 'peer.py'), folder, String(port)]
-  const child = startProcess(python, args, { env: { ...NO_TELEMETRY, OMP_NUM_THREADS: '1' } })
+}
+
+export const startKServe = (folder: string, python: string, port: number): Server =>
+  startPython(python, ['peer.py', folder], port)
+
+/** @param port that of the broker, for the kind mqtt */
+export const startService = (
+  folder: string,
+  python: string,
+  kind: 'plain' | 'uvloop' | 'mqtt',
+  port: number,
+): Server => startPython(python, ['service.py', folder, kind], port)
+
+function startPython(python: string, [script = '', ...args]: readonly string[], port: number): Server {
+  const env = { ...NO_TELEMETRY, OMP_NUM_THREADS: '1' }
+  const child = startProcess(python, [join(import.meta.dirname, script), ...args, String(port)], { env })
   return { pid: child.pid ?? NaN, port, log: child.output, stop: async () => await killTree(child) }
 }
 
