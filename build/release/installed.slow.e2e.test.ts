@@ -58,7 +58,7 @@ it('leads from an empty cluster through the quick start to a model of own tables
   )
   expect(shown.join('\n')).toContain('Completed')
   expect(listMissingLines(shown, output), output).toEqual([])
-  for (const result of ['"model_version":"2"', '"data":["bearing"]']) {
+  for (const result of ['"model_version":"2"', '"prediction":"bearing"']) {
     expect(PAGE).toContain(result)
     expect(output).toContain(result)
   }

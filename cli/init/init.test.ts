@@ -117,9 +117,7 @@ it('links the data, and writes a folder that every node can train on', async () 
     '  nodes   north (60), south (60)',
   ])
   expect(lines.slice(-4)).toEqual([
-    expect.stringContaining(
-      `: tributary predict '${folder}/trained/my-churn.onnx' FILE --folder '${folder}'`,
-    ),
+    expect.stringContaining(`: tributary predict '${folder}/trained/my-churn.onnx' FILE`),
     expect.stringContaining(`: tributary run '${folder}' --serve`),
     expect.stringMatching(/^Next, /),
     `  tributary simulate '${folder}' --out '${folder}/trained'`,

@@ -144,7 +144,7 @@ function listNextSteps(folder: string, name: string): string[] {
   const out = join(folder, 'trained')
   const format = (...words: string[]): string => formatCommand(['tributary', ...words])
   return [
-    `Once it is trained, apply the model to a file with: ${format('predict', join(out, `${name}.onnx`), 'FILE', '--folder', folder)}`,
+    `Once it is trained, apply the model to a file with: ${format('predict', join(out, `${name}.onnx`), 'FILE')}`,
     `To rehearse with the programs of a cluster, and to serve the model: ${format('run', folder, '--serve')}`,
     'Next, train the model and see whether federating helps:',
     `  ${format('simulate', folder, '--out', out)}`,

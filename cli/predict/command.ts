@@ -12,7 +12,7 @@ export function createPredictCommand(): Command {
     .option('--keep <column...>', 'columns of a table to copy to the output, such as an id')
     .option(
       '--folder <folder>',
-      'campaign folder whose data set says how to read the file, such as its times and groups',
+      "campaign folder whose data set describes the file's layout, or the values of a version that stores no settings",
     )
     .option(
       '--profile <name>',

@@ -100,7 +100,7 @@ describe('docs/tutorial.md', { timeout: 10 * 60_000 }, () => {
     expect(shown.join('\n')).toContain('Federating made no clear difference')
     for (const line of shown) expect(mask(output)).toContain(mask(line.replace(/…$/, '')))
     for (const result of [
-      '"data":["ok","worn"]',
+      '"prediction":"worn"',
       ...(PYTHON === undefined ? [] : ['<All keys matched successfully>']),
     ]) {
       expect(PAGE).toContain(result)

@@ -8,6 +8,7 @@ import { ModelThread } from '../model-server/runtime/model-thread.ts'
 import { createInferenceApi } from '../model-server/http/api.ts'
 import { publish } from './published-models.ts'
 import { ENTRY } from './edge-process.ts'
+import { modelKey } from '../model-server/store/verify.ts'
 
 export interface JsonResponse {
   readonly status: number
@@ -27,10 +28,12 @@ export class ServedModels {
     maximumBodyBytes: 1e6,
   })
 
-  async add(name: string, file: Uint8Array): Promise<void> {
+  /** @param conversions those of the node's DeviceProfiles */
+  async add(name: string, file: Uint8Array, conversions = ''): Promise<void> {
     const { manifest, model } = publish({ name, model: file })
     const thread = await ModelThread.load(ENTRY, model)
     this.#catalog.activate({ manifest, manifestDigest: '', thread })
+    this.#catalog.conversions.set(modelKey(manifest), conversions)
   }
 
   async post(name: string, request: object, path: 'infer' | 'feedback' = 'infer'): Promise<JsonResponse> {

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 
 import { KEYS, publish } from '../../testing/published-models.ts'
 import { DEFAULT_LIMITS, ModelThread } from '../runtime/model-thread.ts'
-import { readThreads, writeSettings } from '../store/serving-settings.ts'
+import { readSettings, readThreads, writeSettings } from '../store/serving-settings.ts'
 import { ModelStore } from '../store/store.ts'
 import { Catalog } from './catalog.ts'
 import { CrashLoopGuard } from './crash-loop-guard.ts'
@@ -104,4 +104,17 @@ it('uses no more threads than the agent has CPUs', async () => {
   const { store } = start()
   await writeSettings(store, wanted, { threads: 8 })
   expect([await readThreads(store, wanted, 3), await readThreads(store, wanted, 16)]).toEqual([3, 8])
+})
+
+it("keeps the node's conversions for a restart without the hub, until the hub withdraws them", async () => {
+  const context = start()
+  const sync = async (conversions?: string) => {
+    await installModels(context, [{ ...wanted, conversions }], never)
+    return [
+      [...context.catalog.conversions.values()],
+      (await readSettings(context.store, wanted)).conversions,
+    ]
+  }
+  expect(await sync('a1 b2')).toEqual([['a1 b2'], 'a1 b2'])
+  expect(await sync()).toEqual([[''], undefined])
 })

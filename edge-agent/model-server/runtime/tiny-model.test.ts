@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest'
 
-import { floatTensor, int64Tensor } from '#training/graph/graph.ts'
+import { floatTensor, int64Tensor, ints } from '#training/graph/graph.ts'
+import { ML_DOMAIN } from '#training/onnx/proto/node-proto.ts'
 import { modelBytes, node, x } from '#training/testdata/models.ts'
 
 import { scalingModel, slowModel } from '../../testing/published-models.ts'
@@ -14,7 +15,22 @@ const reshapeBy = (shape: string) =>
     inputs: [x('batch', 3), { name: 'given', type: 'int64', shape: [2] }],
   })
 
+/** Node 1 is a leaf. */
+const tree = (falseChild: number) =>
+  modelBytes({
+    nodes: [
+      node(`${ML_DOMAIN}.TreeEnsembleRegressor`, ['x'], 'y', {
+        nodes_nodeids: ints([0, 1]),
+        nodes_modes: { kind: 'strings', value: ['BRANCH_LT', 'LEAF'] },
+        nodes_truenodeids: ints([1, 0]),
+        nodes_falsenodeids: ints([falseChild, 0]),
+      }),
+    ],
+  })
+
 it.each([
+  { name: 'a tree', model: tree(1), want: true },
+  { name: 'a tree with a cycle', model: tree(0), want: false },
   { name: 'arithmetic', model: scalingModel(2), want: true },
   { name: 'a reshape by a constant', model: reshapeBy('constant'), want: true },
   { name: "a reshape by an input's shape", model: reshapeBy('own'), want: true },
@@ -47,17 +63,12 @@ it('copies only small models', () => {
 
 it("computes single samples inline, and leaves batches to the model's thread", async () => {
   const inline = await InlineModel.load(scalingModel(2))
-  const run = (samples: number, outputs: string[] = []) => {
-    const data = new Float32Array(3 * samples).fill(1)
-    return inline.tryRun({
-      kind: 'run',
-      inputs: [{ name: 'x', type: 'float32', shape: [samples, 3], data }],
-      outputs,
-    })
-  }
-  expect(await run(1)).toMatchObject({ kind: 'ran', outputs: [{ data: Float32Array.of(2, 2, 2) }] })
-  expect(await run(1, ['none'])).toMatchObject({ kind: 'failed' })
-  expect(run(2)).toBeUndefined()
+  const toInputs = (samples: number) => [
+    { name: 'x', type: 'float32' as const, shape: [samples, 3], data: new Float32Array(3 * samples).fill(1) },
+  ]
+  expect(await inline.run(toInputs(1), [])).toMatchObject([{ data: Float32Array.of(2, 2, 2) }])
+  await expect(inline.run(toInputs(1), ['none'])).rejects.toThrow('none')
+  expect([inline.takes(toInputs(1)), inline.takes(toInputs(2))]).toEqual([true, false])
   await inline.release()
-  expect(run(1)).toBeUndefined()
+  expect(inline.takes(toInputs(1))).toBe(false)
 })
