@@ -1,5 +1,6 @@
 // Uploads a model file in chunks and waits for the hub's decision. It changes no Kubernetes object.
 import { stat } from 'node:fs/promises'
+import type { Scaling } from '#federation/artifact/untrained.ts'
 import { type PushResult, PushState } from '#federation/wire/subresources.ts'
 import { computeDigest } from '#util/digest.ts'
 import { readBounded, withFileErrors } from '#util/files/bounded.ts'
@@ -11,6 +12,7 @@ import { ProgressBar } from '../cluster/progress-bar.ts'
 
 export interface PushFlags extends ModelApiFlags {
   force?: true
+  scaling?: Scaling
 }
 
 const EMPTY = new Uint8Array()
@@ -48,7 +50,7 @@ async function upload(
   using bar = new ProgressBar()
   using api = new ModelApi(name, flags, (message) => bar.note(message))
   const size = bytes.length
-  const file = { digest, size, force: flags.force }
+  const file = { digest, size, force: flags.force, scaling: flags.scaling }
   const chunks = new ChunkSize()
   let state = await api.json('push', PushState, () => ({ query: file, body: EMPTY }))
   if (state.received > 0) bar.note(`resuming at ${formatMiB(state.received)} of ${formatMiB(size)}`)

@@ -45,9 +45,11 @@ beforeEach(async () => {
   const models = folder.models.flatMap((model) => {
     const spec = EdgeModelSpec.parse({ ...model.spec, inputs: [{ columns }] })
     const rollout = Rollout.parse({ steps: STEPS, gates: [{ metric: 'errorRate', atMost: 0.1 }] })
+    // Production's own files take raw values, so its first version answers.
+    const source = spec.source && { ...spec.source, scaling: 'None' as const }
     return [
       { ...model, spec: { ...spec, promotion: { allowedNamespaces: [PRODUCTION.namespace] } } },
-      { ...model, metadata: PRODUCTION, spec: { ...spec, rollout } },
+      { ...model, metadata: PRODUCTION, spec: { ...spec, source, rollout } },
     ]
   })
   const copies = folder.configMaps.map((map) => ({

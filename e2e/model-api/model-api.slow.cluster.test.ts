@@ -98,7 +98,8 @@ describe('push', () => {
     const model = await writePadded('second.onnx', 3_000_000)
     const digest = computeDigest(await readFile(model))
     const output = `EdgeModel digits: pushed version 2 (from the file ${digest})\n`
-    expect(await as('editor', 'push', 'digits', model)).toEqual({ status: 0, output, errors: '' })
+    const errors = expect.stringMatching(/^warning: the version answers no requests.*\n$/) as string
+    expect(await as('editor', 'push', 'digits', model)).toEqual({ status: 0, output, errors })
     expect(await listVersions('digits')).toMatchObject([
       { version: 2, origin: { type: 'Push', digest } },
       { version: 1, origin: { type: 'Source' } },
@@ -114,7 +115,7 @@ describe('push', () => {
       status: 0,
       output: expect.stringContaining('is already version 2') as string,
     })
-    expect((await as('editor', ...push, '--force')).output).toContain('pushed version 3')
+    expect((await as('editor', ...push, '--force', '--scaling=Current')).output).toContain('pushed version 3')
   })
 
   it('gives a model without a source its first version', async () => {

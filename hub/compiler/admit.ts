@@ -5,6 +5,7 @@ import { collectLargeGarbage } from '#util/process/memory.ts'
 import { isFloatDtype } from '#util/safetensors/floats.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
 import { prepareForServing } from '#training/data/data.ts'
+import { hasOnlyPlaceholders, withScalesOf } from '#training/data/imported-scales.ts'
 import { ModelError } from '#training/errors.ts'
 import { assertLoadable, assertServable, countParameters } from '#training/onnx/servable.ts'
 import { withTfliteForm } from '#training/tflite/form.ts'
@@ -15,6 +16,7 @@ import { withQuantizedForm } from './quantized/form.ts'
 import { countElements } from './tensors/describe.ts'
 import { detectFileFormat } from './tensors/read.ts'
 import { readSafetensorsFile } from './tensors/safetensors-file.ts'
+import { inspect } from './untrained.ts'
 
 export async function admit(
   job: CompilerJob & { kind: 'admit' },
@@ -24,7 +26,11 @@ export async function admit(
   if ((await detectFileFormat(model)) === 'safetensors') return admitSafetensors(model, data)
   const described = await rewriteForServing(job, output)
   collectLargeGarbage(model)
-  return { parameterCount: await checkServable(described?.path ?? model), ...(described && { described }) }
+  const path = described?.path ?? model
+  const parameterCount = await checkServable(path)
+  collectLargeGarbage(path)
+  const untrained = await inspect({ model: path, data })
+  return { parameterCount, ...(described && { described }), ...(untrained.length > 0 && { untrained }) }
 }
 
 async function admitSafetensors(path: string, data: string): Promise<CompilerResults['admit']> {
@@ -40,15 +46,18 @@ async function admitSafetensors(path: string, data: string): Promise<CompilerRes
 
 /** Returns undefined if the file is served as it is. */
 async function rewriteForServing(
-  { model: path, data, form }: CompilerJob & { kind: 'admit' },
+  { model: path, data, form, scalesFrom }: CompilerJob & { kind: 'admit' },
   output: WriteOutput,
 ): Promise<OutputFile | undefined> {
   const source = await readFile(path)
   const onnx = toOnnx(source, data)
   // Explains an invalid file, unless the data settings do.
   if (data === '') assertLoadable(onnx)
+  let prepared = prepareForServing(onnx, data)
+  if (scalesFrom !== undefined && hasOnlyPlaceholders(prepared, data))
+    prepared = withScalesOf(await readFile(scalesFrom), prepared, data)
   // An ONNX file's own claim to a .tflite form is never trusted: it may have been edited since.
-  const version = await withQuantizedForm(withTfliteForm(prepareForServing(onnx, data)), form)
+  const version = await withQuantizedForm(withTfliteForm(prepared), form)
   return version === source ? undefined : output(version)
 }
 

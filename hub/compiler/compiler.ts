@@ -36,6 +36,7 @@ const TIMEOUT_REMEDY = 'use a smaller model, or give the hub more CPU (hub.resou
 
 const JOB_FAILURES = {
   admit: { reason: 'ModelNotServable', doing: 'validating the model' },
+  inspect: { reason: 'ModelNotServable', doing: 'checking whether the model is trained' },
   compare: { reason: 'ModelNotServable', doing: 'comparing the model with the current version' },
   compile: { reason: 'TrainingNotPossible', doing: 'compiling the model' },
   publish: { reason: 'PublicationNotPossible', doing: 'writing the parameters into the model' },
@@ -51,8 +52,9 @@ export function startModelCompiler({ onWarning, ...options }: ModelCompilerOptio
     get memoryBytes() {
       return jobs.memoryBytes
     },
-    admit: async (model, signal, data, form) =>
-      jobs.run<'admit'>({ kind: 'admit', model, data: data ?? '', form }, signal),
+    admit: async (model, signal, data, { scalesFrom, ...form } = {}) =>
+      jobs.run<'admit'>({ kind: 'admit', model, data: data ?? '', form, scalesFrom }, signal),
+    inspect: async (model, data, signal) => jobs.run<'inspect'>({ kind: 'inspect', model, data }, signal),
     compare: async (parts, signal) => jobs.run<'compare'>({ kind: 'compare', ...parts }, signal),
     compile: async (model, settings, signal) => {
       const compiled = await jobs.run<'compile'>({ kind: 'compile', model, settings }, signal)

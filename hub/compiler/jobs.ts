@@ -17,6 +17,7 @@ import type {
 
 export interface CompilerResults {
   admit: AdmissionResult
+  inspect: string[]
   compare: Comparison
   compile: CompiledTraining
   publish: CompilerOutput
@@ -32,7 +33,9 @@ export type CompilerJob =
       readonly model: string
       readonly data: string
       readonly form?: FormSettings | undefined
+      readonly scalesFrom?: string | undefined
     }
+  | { readonly kind: 'inspect'; readonly model: string; readonly data: string }
   | { readonly kind: 'compile'; readonly model: string; readonly settings: CompileSettings }
   | ({ readonly kind: 'compare' } & CompareParts)
   | ({ readonly kind: 'publish' } & PublishParts)

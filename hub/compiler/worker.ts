@@ -12,6 +12,8 @@ async function runJob({ job, results }: CompilerWork): Promise<CompilerResults[k
   switch (job.kind) {
     case 'admit':
       return (await import('./admit.ts')).admit(job, output).catch(rejectModel)
+    case 'inspect':
+      return (await import('./untrained.ts')).inspect(job)
     case 'compare':
       return (await import('./signature/compare.ts')).compare(job, output).catch(rejectModel)
     case 'compile':

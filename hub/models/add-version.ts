@@ -12,7 +12,7 @@ import type { Model } from './stored-model.ts'
 import { getHighestVersion } from '../recovery/lost-versions.ts'
 
 type Origin = Pick<VersionRecord, 'metrics' | 'coverage' | 'participants' | 'samples' | 'rounding'> &
-  Pick<VersionRecord, 'origin' | 'parameterCount' | 'warning' | 'privacy' | 'checks'> & {
+  Pick<VersionRecord, 'origin' | 'parameterCount' | 'warning' | 'untrained' | 'privacy' | 'checks'> & {
     readonly campaign: string
     readonly round: number
     readonly parent: string
@@ -50,10 +50,10 @@ export async function addVersion(
   // Skip numbers that an earlier EdgeModel left in skipVersions. A version with such a number is unrecoverable.
   while (model.known.reported.skipVersions.includes(version)) version += 1
   const createdMs = nextSigningTime(model, context.clock.now())
-  const { origin, parameterCount, warning, training, checks } = details
+  const { origin, parameterCount, warning, untrained, training, checks } = details
   const privacy = training ? composePrivacy(model, { ...training, version }) : details.privacy
   const imports = limitImports(listImports(model), MAX_IMPORTS.manifest)
-  const lineage = { origin, parameterCount, warning, imports, ...(privacy && { privacy }) }
+  const lineage = { origin, parameterCount, warning, untrained, imports, ...(privacy && { privacy }) }
   const form = privacy ? markUncovered(details.form) : details.form
   const results = { metrics, ...(coverage && { coverage }), participants, samples }
   const metadata = { createdMs, campaign, round, ...results, ...lineage, ...form }

@@ -7,6 +7,7 @@ import { raceAbort, sleepUnlessAborted } from '#util/sleep.ts'
 import type { WallClock } from '#util/clock.ts'
 import type { ManifestsContext } from './version-manifests.ts'
 import { SourceUnreachableError } from './source.ts'
+import { resolveUntrained } from './imports/importer.ts'
 import { FileRejectedError, type ReadContext, withSourceFile } from './imports/read-source.ts'
 import type { AdmittedSource } from '../recovery/history-file.ts'
 import type { Model } from './stored-model.ts'
@@ -47,13 +48,21 @@ export async function admitModel(model: Model, context: AdmissionContext): Promi
 
 async function admitOnce(model: Model, context: AdmissionContext): Promise<void> {
   const { blobs, compiler, signal } = context
-  await withSourceFile(model.plan, context, async ({ file, origin, provenance }) => {
+  await withSourceFile(model.plan, context, async (request) => {
+    const { file, origin, provenance } = request
     const { data, quantization: plan } = model.plan
     const admitting = compiler.admit(blobs.path(file.digest), signal, data, { plan })
-    const { parameterCount, described } = await raceAbort(admitting, signal)
+    const { parameterCount, described, untrained: found } = await raceAbort(admitting, signal)
+    const untrained = resolveUntrained(request, found)
     await blobs.hold(async () => {
       const admitted = described ? await blobs.put(described) : file
-      const source = { ...admitted, origin: { ...origin, digest: file.digest }, parameterCount, provenance }
+      const source = {
+        ...admitted,
+        origin: { ...origin, digest: file.digest },
+        parameterCount,
+        untrained,
+        provenance,
+      }
       await context.commit(async () => {
         await context.useSource(source)
         // An adoption replaced this Model object during `useSource`.

@@ -1,4 +1,5 @@
 // Describes a model to the operator. Pure.
+import { describeUntrained, isUntrained } from '#federation/artifact/untrained.ts'
 import { MODEL_FLAGS } from '#federation/wire/released-flags.ts'
 import { MAX_IMPORTS } from '#federation/artifact/origin.ts'
 import { summarizePrivacy } from '#federation/artifact/privacy.ts'
@@ -131,6 +132,7 @@ export function toModelVersion(record: VersionRecord): ModelVersion {
     ...from,
     coverage,
     ...privacy,
+    ...(isUntrained(record) && { untrained: describeUntrained(record.untrained ?? []) }),
   }
 }
 
@@ -146,6 +148,7 @@ export function getModelStage(model: Model): string {
     admission?.outcome,
     admissionError?.reason,
     latest?.version,
+    model.versions.filter(isUntrained).length,
     step,
     reason,
     gates,

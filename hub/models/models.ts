@@ -11,6 +11,7 @@ import { shouldRetryAdmission } from './admission.ts'
 import type { Fleet } from '../fleet/fleet.ts'
 import { type ManifestsContext, renewManifest, resignManifests } from './version-manifests.ts'
 import { loadModels, moveToOwnDirectory } from './directories.ts'
+import { markUntrained } from './mark-untrained.ts'
 import type { ModelSource } from './source.ts'
 import { Model } from './stored-model.ts'
 import { startBackgroundTasks, stopModel } from './background-tasks.ts'
@@ -67,6 +68,7 @@ export class Models {
   readonly #shared: ModelsContext & PublisherContext
   readonly #changes = new SerialQueue()
   #planCount = 0
+  #marking = Promise.resolve()
 
   constructor(root: string, context: ModelsContext) {
     this.#directory = join(root, 'models')
@@ -107,6 +109,7 @@ export class Models {
       // A full disk must not keep the hub from starting: reconcile() logs the error and retries.
       for (const { key } of this.all()) await this.recovery.reconcile(key).catch(() => undefined)
     })
+    this.#marking = markUntrained(this.#shared, this.all())
   }
 
   /** Follows a change of the signing keys. Versions are added in the same queue, so none is missed. */
@@ -219,7 +222,7 @@ export class Models {
   async stop(): Promise<void> {
     this.recovery.stop()
     await Promise.allSettled([...this.all().map(stopModel), this.#sources.idle(), this.#publications.idle()])
-    await this.#changes.idle()
+    await Promise.all([this.#marking, this.#changes.idle()])
     // An adoption in progress may have registered another model.
     await Promise.allSettled(this.all().map(stopModel))
   }

@@ -46,6 +46,7 @@ export async function putManifest(
       origin: record.origin,
       imports: record.imports,
       parameterCount: record.parameterCount,
+      untrained: record.untrained,
       privacy: record.privacy,
     },
     resolveLive(signingKey),
@@ -113,7 +114,7 @@ export async function resignManifests(
   }
 }
 
-async function resignVersion(
+export async function resignVersion(
   context: ManifestsContext,
   { identity }: Model,
   record: VersionRecord,

@@ -16,7 +16,7 @@ import type { Deletions } from '../recovery/deletions.ts'
 
 export interface Publication
   extends
-    Pick<VersionRecord, 'rounding' | 'coverage' | 'checks'>,
+    Pick<VersionRecord, 'rounding' | 'coverage' | 'checks' | 'untrained'>,
     Pick<PublishParts, 'type' | 'formResults' | 'classWeights' | 'nestsWeights' | 'reading'> {
   readonly campaign: string
   readonly round: number

@@ -11,6 +11,7 @@ const AdmittedSource = z.object({
   size: z.number(),
   origin: VersionOrigin.optional(),
   parameterCount: z.number().optional(),
+  untrained: VersionRecord.shape.untrained,
   /** Only for a promoted version. */
   provenance: VersionRecord.pick({
     parentDigest: true,

@@ -142,7 +142,7 @@ export async function addStoredVersion(
   const { version, parent = '', created, campaign = '', round = 0 } = stored.manifest
   const { metrics, coverage, participants, samples, format } = stored.manifest
   const file = { ...stored.manifest.model, ...(format && { format }) }
-  const { origin, imports, parameterCount, privacy } = stored.manifest
+  const { origin, imports, parameterCount, untrained, privacy } = stored.manifest
   const from = { parentDigest: parent, campaign, round, metrics, participants, samples, origin, imports }
   await context.blobs.hold(async () => {
     const manifest = await context.blobs.put(stored.envelope)
@@ -154,6 +154,7 @@ export async function addStoredVersion(
       ...(coverage && { coverage }),
       ...(await restoreTfliteForm(context, stored.manifest, model.deleted.signal)),
       parameterCount,
+      untrained,
       ...(privacy && { privacy }),
       manifest,
     })
@@ -185,10 +186,10 @@ export async function skipAwaited(context: VersionsContext, model: Model, awaite
 async function republishSource(
   context: VersionsContext,
   model: Model,
-  { digest, size, origin, parameterCount, provenance }: AdmittedSource,
+  { digest, size, origin, parameterCount, untrained, provenance }: AdmittedSource,
 ): Promise<VersionRecord> {
   const parent = provenance?.parentDigest ?? ''
-  const details = { ...UNTRAINED, ...provenance, parent, origin, parameterCount }
+  const details = { ...UNTRAINED, ...provenance, parent, origin, parameterCount, untrained }
   return context.blobs.hold(async () => {
     const form = await storeTfliteForm(context, { digest, size }, model.deleted.signal)
     return addVersion(context, model, { digest, size }, { ...details, form })

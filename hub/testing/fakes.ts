@@ -63,6 +63,7 @@ export function tinyModel(parameters: Float32Array): Buffer {
 export const tinyCompiler: ModelCompiler = {
   memoryBytes: 1024,
   admit: async (model) => ({ parameterCount: extractParameters(await readFile(model)).byteLength / 4 }),
+  inspect: async () => Promise.resolve([]),
   compare: async ({ current, next }) => {
     const before = await readFile(current)
     const after = await readFile(next)

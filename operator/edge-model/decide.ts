@@ -65,12 +65,13 @@ function selectServingNodes({ spec, namespace }: EdgeModel, nodes: readonly Node
 }
 
 function buildSourcePlan({ source, promotion }: EdgeModel['spec']) {
-  const { storageUri = '', digest = '', revision, force } = source ?? {}
+  const { storageUri = '', digest = '', revision, force, scaling } = source ?? {}
   return {
     storageUri,
     digest,
     ...(revision !== undefined && { sourceRevision: revision }),
     ...(force && { sourceForce: force }),
+    ...(scaling && { sourceScaling: scaling }),
     ...(promotion && { promotion }),
   }
 }

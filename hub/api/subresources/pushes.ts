@@ -3,6 +3,7 @@
 import { copyFile, link, rm } from 'node:fs/promises'
 import type { Logger } from 'pino'
 import * as z from 'zod'
+import { SCALINGS } from '#federation/artifact/untrained.ts'
 import { ModelRejectedError } from '#federation/coordinator/compiler.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
@@ -32,6 +33,7 @@ const Parameters = z.strictObject({
   size: integer.pipe(z.int().min(1)),
   offset: integer.default(0),
   force: z.stringbool().default(false),
+  scaling: z.enum(SCALINGS).optional(),
   /** Absent in the first request of a push. */
   after: integer.optional(),
 })
@@ -46,7 +48,7 @@ interface PushesContext {
 }
 
 interface Import {
-  readonly force: boolean
+  readonly request: Pick<Parameters, 'force' | 'scaling'>
   /** Aborted once `ended` is set. */
   readonly running: AbortController
   ended?: { readonly atMs: number; readonly result?: PushResult; readonly error?: unknown }
@@ -106,11 +108,12 @@ export class Pushes {
     return { uid, after, ...progress, result: progress.result ?? (await this.#waitForResult(path)) }
   }
 
-  /** A new push, or one with another `force`, does not take the result of an earlier one. */
-  #joinImport(path: string, { after, force }: Parameters): boolean {
+  /** A new push, or one with another `force` or `scaling`, does not take the result of an earlier one. */
+  #joinImport(path: string, { after, force, scaling }: Parameters): boolean {
     const known = this.#imports.get(path)
-    if (known?.ended && (after === undefined || force !== known.force)) this.#imports.delete(path)
-    else if (known && force !== known.force)
+    const isOther = force !== known?.request.force || scaling !== known.request.scaling
+    if (known?.ended && (after === undefined || isOther)) this.#imports.delete(path)
+    else if (known && isOther)
       throw new RequestError('unavailable', 'TooManyPushes', 'an earlier push of this file is being checked')
     return this.#imports.has(path)
   }
@@ -128,7 +131,7 @@ export class Pushes {
 
   #startImport(model: Model, upload: Upload, request: Parameters & { readonly user: string }): void {
     const { clock, logger } = this.#context
-    const started: Import = { force: request.force, running: new AbortController() }
+    const started: Import = { request, running: new AbortController() }
     this.#imports.set(upload.path, started)
     upload.isBusy = true
     const run = async (): Promise<void> => {
@@ -147,7 +150,7 @@ export class Pushes {
     this.#tasks.add(task)
   }
 
-  async #import(model: Model, upload: Upload, { digest, force }: Parameters): Promise<PushResult> {
+  async #import(model: Model, upload: Upload, { digest, force, scaling }: Parameters): Promise<PushResult> {
     const { blobs, models, sweep } = this.#context
     // The spool keeps its file until the import has ended, in case the hub restarts.
     const path = temporaryPath(upload.path)
@@ -163,7 +166,13 @@ export class Pushes {
         const detail = `the hub received ${file.digest} instead of ${digest}; push the file again`
         throw new ModelRejectedError('DigestMismatch', detail)
       }
-      const request = { file, origin: { type: 'Push' as const }, force, signal: this.#stopped.signal }
+      const request = {
+        file,
+        origin: { type: 'Push' as const },
+        force,
+        scaling,
+        signal: this.#stopped.signal,
+      }
       const { isNew, version } = await models.importVersion(model.plan.uid, request)
       return isNew
         ? { outcome: 'Published', version: version.version, warning: version.warning }

@@ -5,7 +5,7 @@ import { collectLargeGarbage } from '#util/process/memory.ts'
 import { formatClauses } from '#util/text/shorten.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
 import { listUnlearnedScales } from '#training/data/data.ts'
-import { getDataNeedingSurvey } from '#training/data/learned-scales.ts'
+import { hasOnlyPlaceholders } from '#training/data/imported-scales.ts'
 import { withDetachedLoss } from '#training/onnx/transforms/detached-loss.ts'
 import type { WriteOutput } from '../output.ts'
 import { detectFileFormat } from '../tensors/read.ts'
@@ -41,7 +41,7 @@ async function readFileSignature(path: string): Promise<Signature> {
 
 /** Scales and thresholds are valid for one set of weights only, so an imported file never inherits them. */
 function describeUnlearned(model: Uint8Array, data: string): string | undefined {
-  const scales = getDataNeedingSurvey(data) === undefined ? [] : listUnlearnedScales(model, data)
+  const scales = hasOnlyPlaceholders(model, data) ? listUnlearnedScales(model, data) : []
   const anomaly = descriptionIn(model)?.anomaly
   const lacks = [
     ...(scales.length > 0 ? [`no learned scale for ${formatClauses(scales, MAX_LISTED, ', ')}`] : []),

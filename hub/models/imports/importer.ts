@@ -1,6 +1,7 @@
 // Makes a user's file the next version of a model. Writing the version's record commits the import: a crash before
 // that leaves only blobs, which the next sweep deletes.
 import type { VersionOrigin } from '#federation/artifact/origin.ts'
+import { describeUntrained, isUntrained, type Scaling } from '#federation/artifact/untrained.ts'
 import { ModelRejectedError } from '#federation/coordinator/compiler.ts'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
@@ -30,6 +31,9 @@ export interface ImportRequest {
   readonly origin: Omit<VersionOrigin, 'digest'>
   /** Makes a version even if the file is already in the lineage. */
   readonly force?: boolean | undefined
+  readonly scaling?: Scaling | undefined
+  /** Set if a campaign trained the file, so that its content need not be judged. */
+  readonly untrained?: string[] | undefined
   readonly provenance?: Provenance | undefined
   readonly signal?: AbortSignal | undefined
 }
@@ -54,6 +58,7 @@ interface CheckedFile {
   readonly file: BlobReference
   readonly parameterCount: number
   readonly warning: string | undefined
+  readonly untrained: string[]
 }
 
 type Keep = (output: Parameters<PublisherContext['blobs']['put']>[0]) => Promise<BlobReference>
@@ -124,21 +129,37 @@ function findInLineage(model: Model, { digest }: BlobReference): ImportResult | 
   return { isNew: false, version }
 }
 
+/** @param found what admission has found in the file */
+export function resolveUntrained(
+  { untrained, scaling }: Pick<ImportRequest, 'untrained' | 'scaling'>,
+  found: readonly string[] = [],
+): string[] {
+  return untrained ?? found.filter((part) => part !== 'Scales' || scaling !== 'None')
+}
+
 async function checkFile(
   { blobs, compiler }: PublisherContext,
   model: Model,
-  { file, signal }: ImportRequest & { readonly signal: AbortSignal },
+  request: ImportRequest & { readonly signal: AbortSignal },
   keep: Keep,
 ): Promise<CheckedFile> {
+  const { file, signal, scaling } = request
   const { data } = model.plan
+  const stable = model.base ?? model.latest
+  const scalesFrom = stable && scaling === 'Current' ? blobs.path(stable.digest) : undefined
+  // A version may be pruned while a job waits.
+  const unpin = stable && blobs.pin(stable)
   const admitting = withFormSettings(blobs, model, async (form) =>
-    compiler.admit(blobs.path(file.digest), signal, data, form),
+    compiler.admit(blobs.path(file.digest), signal, data, { ...form, scalesFrom }),
   )
-  const { parameterCount, described } = await raceAbort(admitting, signal)
+  const { parameterCount, described, untrained: found } = await raceAbort(admitting, signal).finally(unpin)
   const admitted = described ? await keep(described) : file
+  const untrained = resolveUntrained(request, found)
+  const notice = isUntrained({ untrained })
+    ? `the version answers no requests, because it ${describeUntrained(untrained)}`
+    : undefined
   const current = model.base ?? model.latest
-  if (!current) return { file: admitted, parameterCount, warning: undefined }
-  // The version may be pruned while the job waits.
+  if (!current) return { file: admitted, parameterCount, untrained, warning: notice }
   const release = blobs.pin(current)
   const parts = { current: blobs.path(current.digest), next: blobs.path(admitted.digest), data }
   const comparing = raceAbort(compiler.compare(parts, signal), signal)
@@ -148,7 +169,27 @@ async function checkFile(
     const message = `the file does not fit version ${current.version}: ${differences}; ${remedy}`
     throw new ModelRejectedError('SignatureMismatch', message)
   }
-  return { file: adapted ? await keep(adapted) : admitted, parameterCount, warning }
+  assertScalingIsKnown(current, untrained, scaling)
+  return {
+    file: adapted ? await keep(adapted) : admitted,
+    parameterCount,
+    untrained,
+    warning: notice ?? warning,
+  }
+}
+
+/** Until a version has scales, a file without them replaces nothing that works, and waits for the campaign too. */
+function assertScalingIsKnown(
+  current: VersionRecord,
+  untrained: string[],
+  scaling: Scaling | undefined,
+): void {
+  if (!untrained.includes('Scales') || current.untrained?.includes('Scales')) return
+  const message =
+    scaling === 'Current'
+      ? `the scaling is Current, but version ${current.version} takes raw values; set it to None if the file does too, or create another EdgeModel for the file`
+      : `the file lacks the scales that this EdgeModel learns; set push --scaling or source.scaling to Current if the file expects values that are scaled as for version ${current.version}, or to None if it takes raw values`
+  throw new ModelRejectedError('ScalingUnknown', message)
 }
 
 /** A pulled file keeps its guarantee in another model. Only within a namespace, because it names models and data sets. */
@@ -167,7 +208,7 @@ async function commit(
   context: PublisherContext,
   model: Model,
   request: ImportRequest,
-  { file, parameterCount, warning, form }: CheckedFile & { readonly form: TfliteForm },
+  { file, parameterCount, warning, untrained, form }: CheckedFile & { readonly form: TfliteForm },
 ): Promise<ImportResult> {
   const { parentDigest: parent, ...results } = request.provenance ?? NO_PROVENANCE
   const version = await addVersion(context, model, file, {
@@ -177,6 +218,7 @@ async function commit(
     round: 0,
     parameterCount,
     warning,
+    untrained,
     form,
     origin: { ...request.origin, digest: request.file.digest },
     privacy: results.privacy ?? findKnownPrivacy(context, model, request.file),

@@ -17,8 +17,8 @@ export interface Lineage {
 
 /** Returns undefined if the plan has no source. */
 export function getPlannedSourceId(plan: CheckedModelPlan): string | undefined {
-  const { storageUri, digest, sourceRevision: revision, sourceForce: force } = plan
-  return storageUri === '' ? undefined : getSourceId({ storageUri, digest, revision, force })
+  const { storageUri, digest, sourceRevision: revision, sourceForce: force, sourceScaling: scaling } = plan
+  return storageUri === '' ? undefined : getSourceId({ storageUri, digest, revision, force, scaling })
 }
 
 /** The imports that a version's record or manifest proves: the earlier ones, then its own. */

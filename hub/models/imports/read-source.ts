@@ -18,7 +18,7 @@ export interface ReadContext {
   readonly signal: AbortSignal
 }
 
-type SourceFile = Pick<ImportRequest, 'file' | 'origin' | 'provenance'>
+type SourceFile = Pick<ImportRequest, 'file' | 'origin' | 'provenance' | 'untrained' | 'scaling'>
 
 /** The rejection of a file that was read completely. */
 export class FileRejectedError extends ModelRejectedError {
@@ -58,7 +58,7 @@ async function readSource(
   { blobs, source, findModel, signal }: ReadContext,
   pin: (blob: BlobReference) => void,
 ): Promise<SourceFile> {
-  const { storageUri, namespace } = plan
+  const { storageUri, namespace, sourceScaling: scaling } = plan
   const origin = { uri: toPublicUri(storageUri), sourceId: getPlannedSourceId(plan) }
   const promoted = parsePromotionUri(storageUri, namespace)
   if (promoted) {
@@ -66,7 +66,15 @@ async function readSource(
     const { digest, size, parentDigest, metrics, coverage, participants, samples, privacy } = version
     pin(version)
     const provenance = { parentDigest, metrics, coverage, participants, samples, ...(privacy && { privacy }) }
-    return { file: { digest, size }, origin: { type: 'Promotion', ...origin }, provenance }
+    // A campaign has trained the version with the scales that it has, whatever their values are.
+    const untrained = parentDigest === '' ? undefined : (version.untrained ?? [])
+    return {
+      file: { digest, size },
+      origin: { type: 'Promotion', ...origin },
+      provenance,
+      untrained,
+      scaling,
+    }
   }
   // The resolved reference names the same bytes after a tag has moved.
   const onResolved = (reference: string): void => {
@@ -76,5 +84,5 @@ async function readSource(
     for await (const chunk of source.load({ storageUri, namespace, digest: plan.digest, signal, onResolved }))
       await write(chunk)
   }, pin)
-  return { file, origin: { type: 'Source', ...origin } }
+  return { file, origin: { type: 'Source', ...origin }, scaling }
 }

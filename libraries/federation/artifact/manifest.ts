@@ -7,6 +7,7 @@ import { parsePayload, signEnvelope, verifyEnvelope } from './dsse.ts'
 import { ModelFormat } from './model-format.ts'
 import { ImportEntry, VersionOrigin } from './origin.ts'
 import { VersionPrivacy } from './privacy.ts'
+import { UntrainedParts } from './untrained.ts'
 
 export const MANIFEST_PAYLOAD_TYPE = 'application/vnd.tributary.model-version+json'
 
@@ -45,6 +46,8 @@ export const ModelVersionManifest = z.object({
   /** The model's earlier imports, so that a hub that recovers from the nodes does not repeat one. */
   imports: z.array(ImportEntry).optional(),
   parameterCount: count.optional(),
+  /** Unless it is empty, agents refuse requests. Absent if a campaign trained everything, and in manifests of 0.6.0. */
+  untrained: UntrainedParts.optional(),
   /** Absent if no campaign in the ancestry had a guarantee. A later format must not keep an agent from serving. */
   privacy: VersionPrivacy.optional().catch(undefined),
 })

@@ -37,11 +37,13 @@ export interface SourceFields {
   readonly digest?: string | undefined
   readonly revision?: number | undefined
   readonly force?: boolean | undefined
+  readonly scaling?: string | undefined
 }
 
 /** Changes with every field of spec.source. It is stored, so the same fields must give the same ID in every release. */
-export function getSourceId({ storageUri, digest = '', revision = 0, force = false }: SourceFields): string {
-  const fields = JSON.stringify([storageUri, digest, revision, force])
+export function getSourceId(source: SourceFields): string {
+  const { storageUri, digest = '', revision = 0, force = false, scaling } = source
+  const fields = JSON.stringify([storageUri, digest, revision, force, ...(scaling ? [scaling] : [])])
   return computeDigest(Buffer.from(fields)).slice(-16)
 }
 

@@ -96,6 +96,13 @@ export interface AdmissionResult {
   readonly parameterCount: number
   /** The model with its data description embedded, if a description was given. */
   readonly described?: CompilerOutput
+  /** See `UntrainedParts`. Default: none. */
+  readonly untrained?: string[]
+}
+
+export interface AdmissionSettings extends FormSettings {
+  /** The version whose learned scales the model gets, if it has none. */
+  readonly scalesFrom?: string | undefined
 }
 
 /** Models and parameters are passed as paths of immutable files. The signal aborts running and queued jobs. */
@@ -103,7 +110,14 @@ export interface ModelCompiler {
   /** Current memory limit of one job. */
   readonly memoryBytes: number
   /** Checks that a model can be served, or throws ModelRejectedError. `data` is the JSON data description, if any. */
-  admit(model: string, signal?: AbortSignal, data?: string, form?: FormSettings): Promise<AdmissionResult>
+  admit(
+    model: string,
+    signal?: AbortSignal,
+    data?: string,
+    settings?: AdmissionSettings,
+  ): Promise<AdmissionResult>
+  /** Lists the `UntrainedParts` of a model that is already admitted. */
+  inspect(model: string, data: string, signal?: AbortSignal): Promise<string[]>
   /** Checks whether clients of one admitted file can use another in its place. */
   compare(parts: CompareParts, signal?: AbortSignal): Promise<Comparison>
   /** Compiles a campaign's graphs. Rejects with ModelRejectedError. */

@@ -124,6 +124,12 @@ spec:
                     force:
                       description: If true, the file becomes a new version even if it has been a version before. To import the same file once more, change `source.revision`.
                       type: boolean
+                    scaling:
+                      description: "Which values the file expects, if `inputs` or `outputs` have scales that a campaign learns and the file has none. Current: values that are scaled as for the current version. None: raw values. If unset, such a file waits for the first campaign, or is rejected once the model has been trained."
+                      type: string
+                      enum:
+                        - Current
+                        - None
                   required:
                     - storageUri
                   x-kubernetes-validations:

@@ -1,5 +1,6 @@
 // Validates the operator's plans. Errors name the field, its value and what is expected.
 import * as z from 'zod'
+import { SCALINGS } from '../../artifact/untrained.ts'
 import { StrategyConfiguration } from '../../aggregation/configuration.ts'
 import { validateUpdateCount } from '../../aggregation/preconditions.ts'
 import { createStrategy } from '../../aggregation/create-strategy.ts'
@@ -196,6 +197,7 @@ export const ModelPlanSchema = z.object({
   storageUri: z.string().max(2048),
   sourceRevision: z.int().min(0).optional(),
   sourceForce: z.boolean().optional(),
+  sourceScaling: z.enum(SCALINGS).optional(),
   promotion: z.object({ allowedNamespaces: z.array(name).max(100) }).optional(),
   digest: z.union([z.literal(''), z.string().regex(/^sha256:[0-9a-f]{64}$/, 'is not sha256:<64 hex>')]),
   servingNodes: z.array(name).max(20_000),

@@ -32,6 +32,7 @@
 //
 // A round's phase is derived solely from which of these files exist.
 import * as z from 'zod'
+import { UntrainedParts } from '../../artifact/untrained.ts'
 import { Coverage } from '#federation/wire/reports/coverage.ts'
 import { ImportEntry, VersionOrigin } from '#federation/artifact/origin.ts'
 import { VersionPrivacy } from '#federation/artifact/privacy.ts'
@@ -318,6 +319,8 @@ export const VersionRecord = z.object({
   imports: z.array(ImportEntry).optional(),
   /** If absent, that of the admission record. */
   parameterCount: z.number().optional(),
+  /** As in the manifest. An imported version without it has not been checked yet. */
+  untrained: UntrainedParts.optional(),
   /** What an imported file lacks that a campaign would have learned. */
   warning: z.string().optional(),
   /** Absent if neither the version nor an ancestor was trained with a guarantee. */

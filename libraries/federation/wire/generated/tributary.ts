@@ -1975,6 +1975,10 @@ export interface ModelPlan {
   sourceForce?:
     | boolean
     | undefined;
+  /** spec.source.scaling */
+  sourceScaling?:
+    | string
+    | undefined;
   /** absent: only models of the same namespace may name this one as their source */
   promotion?:
     | PromotionPlan
@@ -2402,7 +2406,11 @@ export interface ModelVersion {
     | string
     | undefined;
   /** of `metrics` */
-  coverage?: Coverage | undefined;
+  coverage?:
+    | Coverage
+    | undefined;
+  /** why the version answers on no node, with the remedy */
+  untrained?: string | undefined;
 }
 
 export interface ModelVersion_MetricsEntry {
@@ -18664,6 +18672,7 @@ function createBaseModelPlan(): ModelPlan {
     threads: undefined,
     sourceRevision: undefined,
     sourceForce: undefined,
+    sourceScaling: undefined,
     promotion: undefined,
     revisionHistoryLimit: undefined,
     quantization: undefined,
@@ -18716,6 +18725,9 @@ export const ModelPlan: MessageFns<ModelPlan> = {
     }
     if (message.sourceForce !== undefined) {
       writer.uint32(104).bool(message.sourceForce);
+    }
+    if (message.sourceScaling !== undefined) {
+      writer.uint32(178).string(message.sourceScaling);
     }
     if (message.promotion !== undefined) {
       PromotionPlan.encode(message.promotion, writer.uint32(114).fork()).join();
@@ -18864,6 +18876,14 @@ export const ModelPlan: MessageFns<ModelPlan> = {
             message.sourceForce = reader.bool();
             continue;
           }
+          case 22: {
+            if (tag !== 178) {
+              break;
+            }
+
+            message.sourceScaling = reader.string();
+            continue;
+          }
           case 14: {
             if (tag !== 114) {
               break;
@@ -18970,6 +18990,7 @@ export const ModelPlan: MessageFns<ModelPlan> = {
     message.threads = object.threads ?? undefined;
     message.sourceRevision = object.sourceRevision ?? undefined;
     message.sourceForce = object.sourceForce ?? undefined;
+    message.sourceScaling = object.sourceScaling ?? undefined;
     message.promotion = (object.promotion !== undefined && object.promotion !== null)
       ? PromotionPlan.fromPartial(object.promotion)
       : undefined;
@@ -21377,6 +21398,7 @@ function createBaseModelVersion(): ModelVersion {
     privacy: undefined,
     quantization: undefined,
     coverage: undefined,
+    untrained: undefined,
   };
 }
 
@@ -21432,6 +21454,9 @@ export const ModelVersion: MessageFns<ModelVersion> = {
     }
     if (message.coverage !== undefined) {
       Coverage.encode(message.coverage, writer.uint32(178).fork()).join();
+    }
+    if (message.untrained !== undefined) {
+      writer.uint32(186).string(message.untrained);
     }
     return writer;
   },
@@ -21588,6 +21613,14 @@ export const ModelVersion: MessageFns<ModelVersion> = {
             message.coverage = Coverage.decode(reader, reader.uint32());
             continue;
           }
+          case 23: {
+            if (tag !== 186) {
+              break;
+            }
+
+            message.untrained = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -21636,6 +21669,7 @@ export const ModelVersion: MessageFns<ModelVersion> = {
     message.coverage = (object.coverage !== undefined && object.coverage !== null)
       ? Coverage.fromPartial(object.coverage)
       : undefined;
+    message.untrained = object.untrained ?? undefined;
     return message;
   },
 };
