@@ -1,4 +1,5 @@
 // Describes the model version that a finished round becomes.
+import { LOCAL_PARAMETERS } from '#federation/artifact/untrained.ts'
 import { getPlanType, REFIT_HOLDOUT } from '#federation/campaign-types.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { storesClassWeights } from '#federation/coordinator/campaign/training-settings.ts'
@@ -44,6 +45,7 @@ export function buildPublication(campaign: Campaign, number: number, published: 
     nestsWeights: plan.storesWeightsByDefault,
     formResults: getFormResults(plan, finished),
     checks: start.checks,
+    ...(start.localRanges.length > 0 && { untrained: [LOCAL_PARAMETERS] }),
     metrics: summary.metrics,
     coverage: summary.coverage,
     participants,
