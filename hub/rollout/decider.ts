@@ -1,4 +1,5 @@
 // Runs one model's planner and returns each node's target version. Persists a decision before notifying nodes.
+import { isUntrained } from '#federation/artifact/untrained.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { RolloutPlan, RolloutState } from '#federation/wire/generated/tributary.ts'
 import type { WallClock } from '#util/clock.ts'
@@ -266,9 +267,14 @@ const toNumbers = (versions: readonly VersionRecord[]): number[] => versions.map
 function toPlanned(records: readonly VersionRecord[]): {
   versions: number[]
   fallbacks: Map<number, number>
+  untrained: number[]
 } {
   const pairs = records.flatMap(({ version, quantization }) =>
     quantization?.fallbackVersion === undefined ? [] : [[version, quantization.fallbackVersion] as const],
   )
-  return { versions: toNumbers(records), fallbacks: new Map(pairs) }
+  return {
+    versions: toNumbers(records),
+    fallbacks: new Map(pairs),
+    untrained: toNumbers(records.filter(isUntrained)),
+  }
 }

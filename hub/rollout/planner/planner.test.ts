@@ -327,3 +327,24 @@ describe('a follower', () => {
     expect([chosen.size, warnings]).toEqual([0, [expect.stringContaining('spec.rollout.includeSites')]])
   })
 })
+
+describe('an untrained version', () => {
+  const onSecond = { stable: 2, previous: [1], refused: [] }
+
+  it.each<[string, Partial<PlannerInput>, Partial<RolloutSpec>, number]>([
+    ['gives way to its successor without steps', {}, {}, 2],
+    ['ends a rollout that had begun', { progress: ON_STEP_1 }, {}, 2],
+    ['stays while the rollout is paused', {}, { paused: true }, 1],
+    ['stays if its successor is aborted beforehand', {}, { abort: 2 }, 1],
+    ['does not return after a rejection', { progress: onSecond }, { reject: [2] }, 2],
+    ['returns with a pin', { progress: onSecond }, { pin: 1 }, 1],
+  ])('%s', (_name, input, spec, stable) => {
+    const { progress } = plan({ untrained: [1], ...input }, spec)
+    expect([progress.stable, progress.candidate, progress.previous ?? []]).toEqual([stable, undefined, []])
+  })
+
+  it('is passed over by a rejection that has a trained version to return to', () => {
+    const progress = { stable: 3, previous: [1, 2], refused: [] }
+    expect(plan({ versions: [1, 2, 3], untrained: [2], progress }, { reject: [3] }).progress.stable).toBe(1)
+  })
+})

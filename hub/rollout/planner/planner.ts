@@ -1,6 +1,7 @@
 // Decides each rollout step: a pure function of the spec, the agents' reports and the persisted progress.
 //
 //   first version, or a pin          deployed to all nodes at once
+//   successor of an untrained one    deployed to all nodes at once, as there is nothing to compare with or to return to
 //   later version                    deployed step by step. A step completes when its connected nodes have soaked and
 //                                    all gates have passed; after the last step, the version becomes stable
 //   failed gate, too many failures   the version is rejected and all nodes roll back at once

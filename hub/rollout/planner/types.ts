@@ -37,6 +37,8 @@ export interface PlannerInput {
   readonly versions: readonly number[]
   /** For each version whose quantized form is withheld, the version whose form it carries instead. */
   readonly fallbacks?: ReadonlyMap<number, number>
+  /** The versions that answer no requests. */
+  readonly untrained?: readonly number[]
   /** Absent before the first version. */
   readonly progress: Progress | undefined
   /** Serving nodes, in selection order. */

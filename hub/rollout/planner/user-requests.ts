@@ -7,6 +7,7 @@ import {
   enterStep,
   isRejected,
   findPreviousStable,
+  listQueuedVersions,
   withRejection,
   withStable,
   withoutCandidate,
@@ -15,7 +16,7 @@ import {
   type Rejection,
 } from './progress.ts'
 
-type Input = Pick<PlannerInput, 'spec' | 'versions' | 'fallbacks' | 'nowMs'>
+type Input = Pick<PlannerInput, 'spec' | 'versions' | 'fallbacks' | 'untrained' | 'nowMs'>
 type OneTimeField = 'retry' | 'promote'
 
 interface Outcome {
@@ -32,7 +33,7 @@ const NOT_REPEATED = 'not repeated after the hub was restored; change its id to 
 export function applyRequests(input: Input, before: Progress): { progress: Progress; warnings: string[] } {
   const { abort, reject = [], retry, promote } = input.spec
   // Release 0.5.0 did not clear `displaced` when a rollout started, so clear it in records that it wrote.
-  let progress = applyPin(input, dropDisplaced(before))
+  let progress = applyPin(input, forgetUntrained(input, dropDisplaced(before)))
   const warnings: string[] = []
   const recordOutcome = (field: string, version: number, outcome: Outcome): void => {
     progress = outcome.progress
@@ -53,15 +54,25 @@ export function applyRequests(input: Input, before: Progress): { progress: Progr
     const apply = (): Outcome => applyPromote(input, progress, promote)
     recordOutcome('promote', promote.version, applyOnce(progress, toRequestKey('promote', promote), apply))
   }
-  return rejectCarriers(input, progress, warnings)
+  progress = rejectCarriers(input, progress, warnings)
+  return { progress: forgetUntrained(input, leaveUntrained(input, progress)), warnings }
+}
+
+/** No gate can compare with an untrained version, and no node is better off with it, so its successor needs no steps. */
+function leaveUntrained({ spec, versions, untrained }: Input, progress: Progress): Progress {
+  if (!untrained?.includes(progress.stable) || spec.pin !== undefined || spec.paused) return progress
+  const next = progress.candidate?.version ?? listQueuedVersions(versions, progress).at(-1)
+  return next === undefined ? progress : completeRollout(progress, next)
+}
+
+/** Only a pin returns to an untrained version. */
+function forgetUntrained({ untrained = [] }: Input, progress: Progress): Progress {
+  const previous = progress.previous?.filter((version) => !untrained.includes(version))
+  return previous?.length === progress.previous?.length ? progress : { ...progress, previous }
 }
 
 /** Devices would otherwise get a rejected version's .tflite file with each version that carries it. */
-function rejectCarriers(
-  input: Input,
-  before: Progress,
-  warnings: string[],
-): { progress: Progress; warnings: string[] } {
+function rejectCarriers(input: Input, before: Progress, warnings: string[]): Progress {
   let progress = before
   for (const [version, fallback] of input.fallbacks ?? []) {
     const first = progress.refused.find((each) => each.version === fallback)
@@ -73,7 +84,7 @@ function rejectCarriers(
     progress = outcome.progress
     if (outcome.problem) warnings.push(`version ${version} ${cause}, but ${outcome.problem}`)
   }
-  return { progress, warnings }
+  return progress
 }
 
 /** Call after a restore: the hub may have handled the requests already, and a repeat could skip a soak time. */
