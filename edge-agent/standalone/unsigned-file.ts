@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { type ModelVersionManifest, signManifest } from '#federation/artifact/manifest.ts'
 import { detectFormat } from '#federation/artifact/model-format.ts'
 import { type BlobReference, blobFile } from '#federation/wire/blob-files.ts'
+import { hasGeneratedWeights, MAX_GENERATED_BYTES } from '#training/data/generated-weights.ts'
 import { computeDigest, computeFileDigest } from '#util/digest.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { isDiskUnusable } from '#util/files/disk-errors.ts'
@@ -87,10 +88,14 @@ export class UnsignedFile implements Source {
 
   async #describe(model: BlobReference): Promise<ModelVersionManifest> {
     const installed = await findInstalledManifest(this.#context, this.#options.model)
-    if (installed?.model.digest === model.digest) return installed
+    const path = blobFile(this.#context.downloadFolder, model)
+    const isGenerated = model.size <= MAX_GENERATED_BYTES && hasGeneratedWeights(await readFile(path))
+    const untrained = isGenerated ? { untrained: ['Weights'] } : {}
+    if (installed?.model.digest === model.digest) return { ...installed, ...untrained }
     return {
       ...this.#options.model,
-      ...(await detectFormat(blobFile(this.#context.downloadFolder, model))),
+      ...(await detectFormat(path)),
+      ...untrained,
       version: (installed?.version ?? 0) + 1,
       created: new Date(this.#options.now()).toISOString(),
       model,

@@ -20,6 +20,7 @@ import { type OfferedDelta, buildFromDelta } from './delta-update.ts'
 import { ModelRejectedError } from '../store/rejections.ts'
 import { isEarlierVersion, isSignedLater, assertNoDowngrade } from '../store/downgrade-check.ts'
 import { canActivate } from './activation-rules.ts'
+import { findUntrainedParts } from './untrained.ts'
 import { checkStoredManifest } from './version-guard.ts'
 import {
   type ModelIdentity,
@@ -87,7 +88,7 @@ export async function installVersion(
   const downloadedPath = await fetchAndSmokeTest(context, manifest, { ...model, signal })
   const isRollback = serving !== undefined && isEarlierVersion(serving.manifest, manifest)
   const name = versionName(manifest)
-  const isTried = isRollback || !needsTrial(model, [manifest, serving?.manifest]) || trials.isOver(manifest)
+  const isTried = isRollback || !needsTrial(model, manifest, serving) || trials.isOver(manifest)
   const candidate = { name, isGoingBack: isRollback, isTried, rules: model.rules, localOverride }
   if (mustWait(context, { manifest, installed }, candidate)) {
     if (downloadedPath !== undefined) await store.stage(manifest, envelope, downloadedPath)
@@ -109,12 +110,14 @@ function mustWait(
   return isHeld || (catalog.trusted(manifest) !== undefined && !canActivate(candidate))
 }
 
-/** A shadow trial compares predictions, so both versions must have a graph. */
+/** A shadow trial compares predictions, so both versions must have a graph, and the active one must answer. */
 function needsTrial(
   { rules }: InstallTarget,
-  versions: readonly (ModelVersionManifest | undefined)[],
+  next: ModelVersionManifest,
+  serving: ActiveModel | undefined,
 ): boolean {
-  return (rules?.shadowPercent ?? 0) > 0 && !versions.some((manifest) => isWeightsOnly(manifest))
+  if (serving && findUntrainedParts(serving)) return false
+  return (rules?.shadowPercent ?? 0) > 0 && ![next, serving?.manifest].some((each) => isWeightsOnly(each))
 }
 
 /** Returns the active version's manifest, or else the first stored manifest that passes verification. */

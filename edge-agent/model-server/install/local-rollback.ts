@@ -1,4 +1,5 @@
 // Rolls back a canary if most of its requests fail. Acts only while the hub is unreachable.
+import { isUntrained } from '#federation/artifact/untrained.ts'
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 
 import type { ServerContext } from './shadow-models.ts'
@@ -63,6 +64,7 @@ async function findPrevious(
     { namespace, name, version: stored.version },
     keys,
   )
+  if (isUntrained(manifest)) return undefined
   // Manifests from release 0.1.0 have no UID.
   return manifest.uid === undefined || manifest.uid === canary.uid ? stored : undefined
 }

@@ -29,6 +29,9 @@ const MODEL = { namespace: 'city', name: 'traffic' }
 const versions = [1, 2, 3].map((version) =>
   publish({ version, model: scalingModel(version === 2 ? -1 : version) }),
 )
+/** Comes before version 5. */
+const UNTRAINED = 4
+versions.push(publish({ version: UNTRAINED, signed: { untrained: ['Weights'] } }), publish({ version: 5 }))
 
 let folder: string
 let threads: ModelThread[]
@@ -153,6 +156,18 @@ it('skips the comparison and logs the reason when memory is insufficient', async
 })
 
 const activeVersion = ({ catalog }: ServerContext) => catalog.serving(MODEL)?.manifest.version
+
+it('never tries a version against an untrained one, compares it with that, or returns to that', async () => {
+  const context = start()
+  await want(context, UNTRAINED)
+  await want(context, 5, { shadowPercent: 100, candidate: true })
+  expect([activeVersion(context), alive()]).toEqual([5, [false, true]])
+  for (const { manifest } of context.catalog.all())
+    context.catalog.counts.add(manifest, 'errorRate', { bad: 20, total: 20 })
+  context.silence.recordContact(60)
+  await rollBackFailingCanaries(context)
+  expect([activeVersion(context), logged.includes('no earlier version can be loaded')]).toEqual([5, true])
+})
 
 it('activates the next version once that version has handled 100 shadow requests', async () => {
   const context = start()

@@ -1,5 +1,6 @@
 // Loads the previous or next version as a shadow model when the hub requests a comparison with the active version.
 // Shadow models are loaded from disk and are unloaded before an install.
+import { isUntrained } from '#federation/artifact/untrained.ts'
 import { isWeightsOnly } from '#federation/artifact/model-format.ts'
 import type { SerialQueue } from '#util/serial-queue.ts'
 import { computeDigest } from '#util/digest.ts'
@@ -80,7 +81,7 @@ async function findPreviousVersion(
   if (!stored) return undefined
   const identity = { namespace, name, version: stored.version }
   const manifest = checkManifest(await store.readManifest(stored), identity, keys)
-  if (manifest.uid !== loaded.uid) return undefined
+  if (manifest.uid !== loaded.uid || isUntrained(manifest)) return undefined
   return { manifest, percent, isNext: false, load: async () => await load(context, stored, manifest) }
 }
 

@@ -1,6 +1,7 @@
 // Derives the .tflite form of a stored version. Stored files are untrusted: the manifest is returned only with a
 // trusted signature, and the .tflite file only with its signed digest.
 
+import { describeUntrained, LOCAL_PARAMETERS } from '#federation/artifact/untrained.ts'
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import { extractTflite } from '#federation/artifact/tflite-form.ts'
 import { SerialQueue } from '#util/serial-queue.ts'
@@ -55,11 +56,22 @@ export class TfliteFiles {
   }
 }
 
-function getTflite({ version, model, tflite }: ModelVersionManifest): ModelVersionManifest['model'] {
+function getTflite({
+  version,
+  model,
+  tflite,
+  untrained,
+}: ModelVersionManifest): ModelVersionManifest['model'] {
   if (!tflite)
     throw new NoTfliteError(
       `version ${version} has no .tflite form: use a .tflite source, and see the EdgeModel's TfliteAvailable condition`,
     )
+  // The file never has a node's personal parameters, and a device could not tell that it guesses.
+  if (untrained?.includes(LOCAL_PARAMETERS))
+    throw new NoTfliteError(
+      `the .tflite file of version ${version} has untrained local parameters: train it without LocalParameters`,
+    )
+  if (untrained?.length) throw new NoTfliteError(`version ${version} ${describeUntrained(untrained)}`)
   if (tflite.size <= MAX_TFLITE_BYTES && model.size <= MAX_ONNX_BYTES) return tflite
   const limits = `a node provides at most ${MAX_TFLITE_BYTES} and ${MAX_ONNX_BYTES}: use a smaller model`
   throw new NoTfliteError(
