@@ -10,6 +10,7 @@ import { memoryLimit } from '#util/process/memory.ts'
 
 import type { BearerTokens } from './bearer-tokens.ts'
 import type { Catalog, ActiveModel } from '../install/catalog.ts'
+import { explainUntrained } from '../install/untrained.ts'
 import { Feedback, scoreFeedback } from './feedback.ts'
 import { HttpError } from './errors.ts'
 import { infer } from './inference.ts'
@@ -205,7 +206,10 @@ function resolveModel(
 }
 
 function reportReadiness(c: Context, options: OpenInferenceOptions): Response {
-  const { manifest, thread } = resolveModel(toModelPath(c), options)
+  const serving = resolveModel(toModelPath(c), options)
+  const { manifest, thread } = serving
+  const error = explainUntrained(serving)
+  if (error) return c.json({ name: manifest.name, ready: false, error }, 503)
   return c.json({ name: manifest.name, ready: thread.alive }, thread.alive ? 200 : 503)
 }
 
@@ -222,6 +226,9 @@ function assertHasGraph({ manifest }: ActiveModel): void {
 async function handleInference(exchange: Exchange, model: ModelPath, context: ApiContext): Promise<Reply> {
   const { catalog, metrics, budget, cache, decoder, onInference, maximumBodyBytes: maximumBytes } = context
   const serving = resolveModel(model, context)
+  // Before the request is counted, because this is no error of the version.
+  const untrained = explainUntrained(serving)
+  if (untrained) throw new HttpError(503, untrained)
   const finish = metrics.startInference(serving.manifest)
   const handle = (memory: Reservation) =>
     infer(exchange, { serving, catalog, cache, decoder, onInference, maximumBytes, memory })

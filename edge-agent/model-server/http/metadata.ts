@@ -8,6 +8,7 @@ import { ANOMALY_SCORE } from '#training/data/data-description.ts'
 import type { QuantizedPort } from '#training/tflite/quantized/record.ts'
 
 import type { ActiveModel } from '../install/catalog.ts'
+import { findUntrainedParts } from '../install/untrained.ts'
 import { describeMediaInput, findMediaInput } from '../media/media-input.ts'
 import type { ModelDescription } from '../runtime/messages.ts'
 
@@ -20,7 +21,8 @@ function toWeightsMetadata({ manifest }: ActiveModel) {
   return { name, versions: [String(version)], platform: format, inputs: [], outputs: [], parameters }
 }
 
-function toModelMetadata({ manifest, thread, personal }: ActiveModel) {
+function toModelMetadata(serving: ActiveModel) {
+  const { manifest, thread, personal } = serving
   const { inputs, outputs, data = {}, quantization, placeholders } = thread.description
   const media = findMediaInput(thread.description)
   const parameters = {
@@ -34,6 +36,7 @@ function toModelMetadata({ manifest, thread, personal }: ActiveModel) {
     quantization: quantization?.kind,
     records: getReading(data),
     personalized: personal && personal.round > 0,
+    untrained: findUntrainedParts(serving),
     // A campaign has learned its scales, whatever their values are.
     placeholders: manifest.campaign ? undefined : placeholders,
   }
