@@ -6,6 +6,7 @@ import { Session } from '#edge-agent/model-server/runtime/session.ts'
 import { increment } from '#federation/metrics/statistics/statistic.ts'
 import { formatText } from '#insights/csv-text.ts'
 import { sanitize } from '#insights/sanitize.ts'
+import { hasGeneratedWeights } from '#training/data/generated-weights.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { withFileErrors } from '#util/files/bounded.ts'
 import { product, sumBy } from '#util/sum.ts'
@@ -65,7 +66,12 @@ export async function predict(
 
 async function loadSession(file: string): Promise<Session> {
   try {
-    return await Session.load(await readModelBytes(file))
+    const bytes = await readModelBytes(file)
+    if (hasGeneratedWeights(bytes))
+      throw new Error(
+        'it still has its generated weights; use the file that simulate or run saves with --out',
+      )
+    return await Session.load(bytes)
   } catch (error) {
     throw new Error(`${file} cannot be used as the model: ${getErrorMessage(error)}`, { cause: error })
   }
