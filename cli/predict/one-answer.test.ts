@@ -90,7 +90,7 @@ const wear = withClassWeights(buildVersion(linearModel(5, 3), WEAR, PLANT), {
 })
 
 it("answers rows with gaps, codes and new categories alike, by every way from training's reader on", async () => {
-  await agent.add('wear', wear, digestConversions([HEAT]))
+  await agent.add('wear', wear, {}, digestConversions([HEAT]))
   const session = await Session.load(wear.slice())
   const value = (usual: fc.Arbitrary<number>) => fc.oneof(usual, usual, fc.constantFrom(null, -9999, 'ERR'))
   const row = fc.record({
@@ -233,7 +233,7 @@ describe('a record', () => {
       text: 'differ in the conversion of heat',
     },
   ])('is refused if the node $node, but a tensor is not', async ({ model, conversions, text }) => {
-    await agent.add('elsewhere', model, conversions)
+    await agent.add('elsewhere', model, {}, conversions)
     expect(await agent.post('elsewhere', { instances: [{ heat: 1 }] })).toMatchObject({
       status: 400,
       body: { error: expect.stringContaining(text) as string },

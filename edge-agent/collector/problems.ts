@@ -10,4 +10,6 @@ export type ProblemReason = (typeof PROBLEMS)[number] | typeof NOT_ADMITTED
 export interface Problem {
   readonly reason: ProblemReason
   readonly message: string
+  /** Set if the agent's version answers no requests until it is trained. */
+  readonly isUntrained?: boolean
 }

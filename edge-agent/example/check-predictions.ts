@@ -33,7 +33,8 @@ async function predictCommonStates(
     const sample = [{ timeMs: 0, values: TYPICAL_READINGS[state] }]
     const request = { model, columns: COLUMNS, sample, patienceMs: PATIENCE_MS, wantsSummary: true }
     const prediction = await agent.predict(request)
-    if ('reason' in prediction) return { problem: prediction.message }
+    if ('reason' in prediction)
+      return prediction.isUntrained ? { version: UNTRAINED_VERSION } : { problem: prediction.message }
     const { name, summary } = prediction
     if (!summary || 'reason' in summary) return { problem: summary?.message ?? 'the response has no version' }
     version = summary.modelVersion

@@ -35,6 +35,7 @@ it('keeps a file that all may read, writes it again if it vanishes, and removes 
 
 const from = (modelVersion: number, name: string) => ({ level: 0, name, summary: { modelVersion } })
 const UNREACHABLE = { reason: 'AgentUnreachable', message: 'the agent does not respond' } as const
+const UNTRAINED = { reason: 'ModelMismatch', message: 'version 1 is untrained', isUntrained: true } as const
 
 it.each([
   { responses: [from(1, 'ok'), from(1, 'ok'), from(2, 'ok'), from(2, 'bearing')], result: { version: 2 } },
@@ -42,6 +43,7 @@ it.each([
     responses: [from(2, 'ok'), from(2, 'ok')],
     result: { version: 2, problem: 'version 2 predicts ok instead of bearing' },
   },
+  { responses: [UNTRAINED, from(2, 'ok'), from(2, 'bearing')], result: { version: 2 } },
   { responses: [UNREACHABLE], result: { problem: UNREACHABLE.message } },
 ])('waits for a trained version, and reports $result', async ({ responses, result }) => {
   const remaining = [...responses]

@@ -1,6 +1,8 @@
 // Serves models through the agent's HTTP handlers in process, without a socket.
 import type { Hono } from 'hono'
 
+import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
+
 import { Catalog } from '../model-server/install/catalog.ts'
 import { MediaDecoder } from '../model-server/media/decoder.ts'
 import { AgentMetrics } from '../model-server/monitoring/metrics.ts'
@@ -29,8 +31,13 @@ export class ServedModels {
   })
 
   /** @param conversions those of the node's DeviceProfiles */
-  async add(name: string, file: Uint8Array, conversions = ''): Promise<void> {
-    const { manifest, model } = publish({ name, model: file })
+  async add(
+    name: string,
+    file: Uint8Array,
+    signed: Partial<ModelVersionManifest> = {},
+    conversions = '',
+  ): Promise<void> {
+    const { manifest, model } = publish({ name, model: file, signed })
     const thread = await ModelThread.load(ENTRY, model)
     this.#catalog.activate({ manifest, manifestDigest: '', thread })
     this.#catalog.conversions.set(modelKey(manifest), conversions)

@@ -104,7 +104,7 @@ it('closes the loop from a broker, commands nothing untrained, and keeps the rea
   )
   onTestFinished(() => run.killAll())
   await expect.poll(() => commands).toContain('commands/hot safe')
-  await expect.poll(() => run.output + run.errors).toContain('has not learned its scales yet')
+  await expect.poll(() => run.output + run.errors).toContain('still has its generated weights')
   await expect.poll(() => run.output + run.errors).toContain('Serving until Ctrl-C')
   const [ofWorn, ofFine] = worn === 'On' ? ['on', 'off'] : ['off', 'on']
   await expect

@@ -228,3 +228,17 @@ it.each([
 ])('gives a twin at most a class from the $model model', async ({ model, asked, want }) => {
   expect(await agent.predict({ ...makeRequest(model), ...asked, wantsSummary: true })).toMatchObject(want)
 })
+
+it('reports an untrained version without waiting, also if it has just replaced a trained one', async () => {
+  const model = applyDataSettings(
+    scalingModel(2),
+    JSON.stringify({ columns: columns.map((name) => ({ name })) }),
+  )
+  await served.add('replaced', model)
+  expect(await agent.predict(makeRequest('replaced'))).toMatchObject({ level: 2 })
+  await served.add('replaced', model, { version: 2, untrained: ['Weights'] })
+  expect(await agent.predict(makeRequest('replaced'))).toMatchObject({
+    ...mismatch('version 2 of city.replaced still has its generated weights'),
+    isUntrained: true,
+  })
+})

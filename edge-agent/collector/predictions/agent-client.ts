@@ -4,6 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 
 import * as z from 'zod'
 
+import { describeUntrained, UntrainedParts } from '#federation/artifact/untrained.ts'
 import { ReasonedError } from '#util/errors.ts'
 import { readStreamBounded } from '#util/files/bounded.ts'
 import { OUTPUT_KINDS } from '#training/data/output-kind.ts'
@@ -34,6 +35,9 @@ class PredictionError extends ReasonedError<ProblemReason> {
   override readonly name = 'PredictionError'
 }
 
+/** The agent refuses requests until it has another version, so a retry would not help. */
+class UntrainedError extends PredictionError {}
+
 const ModelMetadata = z.object({
   versions: z.tuple([z.string()]),
   platform: z.string().optional(),
@@ -52,6 +56,7 @@ const ModelMetadata = z.object({
       anomaly: z.boolean().optional(),
       anomaly_threshold: z.number().optional(),
       placeholders: z.array(z.string()).optional(),
+      untrained: UntrainedParts.optional(),
     })
     .optional(),
 })
@@ -112,6 +117,7 @@ export class AgentClient {
         // An attempt aborted by the timeout must not hide why the earlier attempts failed.
         failure = deadline.aborted && failure ? failure : this.#toPredictionError(error)
         const { reason, message } = failure
+        if (failure instanceof UntrainedError) return { reason, message, isUntrained: true }
         if (reason !== 'AgentUnreachable') return { reason, message }
         await delay(RETRY_MS, undefined, { signal: deadline }).catch(() => {})
         if (deadline.aborted) return { reason, message }
@@ -151,6 +157,10 @@ export class AgentClient {
         'ModelMismatch',
         `${request.model} is a safetensors file, which the agent cannot run: use an EdgeModel with an ONNX source`,
       )
+    if (parameters?.untrained) {
+      const message = `version ${versions[0]} of ${request.model} ${describeUntrained(parameters.untrained)}`
+      throw new UntrainedError('ModelMismatch', message)
+    }
     const takesJpeg = inputs.some((input) => input.parameters?.content_types?.includes('image/jpeg'))
     const scores = findScores(metadata)
     const classes = { version: versions[0], names: parameters?.classes, takesJpeg, parameters, scores }
@@ -226,7 +236,10 @@ export function toInputTensors(columns: readonly string[], sample: readonly Samp
   })
 }
 
-/** One placeholder proves nothing, because a column may really have the mean 0 and no spread. */
+/**
+ * For the versions without learned scales that still answer: on agents of 0.6.0, and with the scaling None. One
+ * placeholder proves nothing, because a column may really have the mean 0 and no spread.
+ */
 function checkLearned(
   { model, learned }: PredictionRequest,
   { version, parameters }: Classes,
