@@ -85,5 +85,5 @@ const getCreationMs = ({ metadata }: KubeObject): number => Date.parse(metadata.
 function rank({ finding, columns }: ObjectRow): number {
   if (finding?.severity === 'Critical') return 0
   if (finding?.severity === 'Warning') return 1
-  return ['Completed', 'Failed', 'Suspended', 'Ready'].includes(columns['phase'] ?? '') ? 3 : 2
+  return ['Completed', 'Failed', 'Suspended', 'Ready', 'Untrained'].includes(columns['phase'] ?? '') ? 3 : 2
 }

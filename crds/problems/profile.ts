@@ -65,7 +65,7 @@ export const PROFILE = {
       ),
       byCondition: {
         Reporting: warning(
-          "Twins get no predictions, because the model does not fit the sensor, or because a twin cannot hold the model's output.",
+          "Twins get no predictions, because the model is untrained or does not fit the sensor, or because a twin cannot hold the model's output.",
           "Follow the message, and compare spec.sensors with the EdgeModel's spec.inputs and spec.outputs. To change spec.inputs or spec.outputs, create another EdgeModel.",
           EDIT_OWN_PROFILE,
         ),

@@ -22,7 +22,7 @@ export function buildConditions(observed: Observation, rollout: AgentSummary | u
   const ready =
     admitted.status === 'True' ? appendUnlistedCounts(evaluateReady(rolledOut, rollout), rollout) : admitted
   return [
-    { ...ready, type: 'Ready' },
+    { ...noteUntrained(ready, rollout), type: 'Ready' },
     { ...admitted, type: 'Admitted' },
     { ...appendUnlistedCounts(rolledOut, rollout), type: 'RolledOut' },
     ...evaluateGates(observed),
@@ -32,6 +32,13 @@ export function buildConditions(observed: Observation, rollout: AgentSummary | u
       ['ModelRefused', 'VersionNotFound', 'NoPredictions', ...RECOVERY_REASONS].includes(ready.reason),
     ),
   ]
+}
+
+/** Ready stays True, because Argo CD, Flux and Helm would otherwise never apply the campaign that the model waits for. */
+function noteUntrained(ready: ConditionState, rollout: AgentSummary | undefined): ConditionState {
+  const { version = 0, untrained } = rollout?.latest ?? {}
+  if (ready.status !== 'True' || untrained === undefined) return ready
+  return { status: 'True', ...modelProblem('AwaitingTraining', version, untrained) }
 }
 
 function evaluateGates(observed: Observation): ConditionInput[] {
@@ -127,6 +134,7 @@ function lacksAgents({ updated, behind }: AgentSummary): boolean {
 
 export function derivePhase(conditions: ConditionInput[]): string {
   const ready = conditions.find((condition) => condition.type === 'Ready')
+  if (ready?.reason === 'AwaitingTraining') return 'Untrained'
   if (ready?.status === 'True') return ready.reason === 'RolledBack' ? 'RolledBack' : 'Ready'
   return findReason('EdgeModel', ready?.reason ?? '')?.phase ?? 'Waiting'
 }

@@ -70,7 +70,20 @@ function anObservation(
 const loaded = (node: string, version: ModelVersion) =>
   AgentState.fromPartial({ node, version: version.version, digest: version.digest, connected: true })
 
+const UNTRAINED = {
+  phase: Phase.READY,
+  versions: [{ ...V1, untrained: 'has no scales' }],
+  agents: [loaded('a', V1), loaded('b', V1)],
+}
+
 describe('decide() for an EdgeModel', () => {
+  it('passes the checks of GitOps tools while it waits for its first campaign', () => {
+    const conditions = decide(anObservation(UNTRAINED)).status?.conditions ?? []
+    const holding = conditions.filter(({ status }) => status === 'True').map(({ type }) => type)
+    expect(holding).toEqual(['Ready', 'Admitted', 'RolledOut', 'SourceImported'])
+    expect(conditions[0]?.message).toContain('waits for its first campaign')
+  })
+
   it.each([
     {
       name: 'is Admitting while the hub reads the model file',
@@ -97,6 +110,11 @@ describe('decide() for an EdgeModel', () => {
       name: 'is Ready when every agent has loaded the latest version',
       state: { phase: Phase.READY, versions: [V2, V1], agents: [loaded('a', V2), loaded('b', V2)] },
       want: 'Ready AllAgentsUpdated',
+    },
+    {
+      name: 'is Untrained while the agents have a version that answers no requests',
+      state: UNTRAINED,
+      want: 'Untrained AwaitingTraining',
     },
     {
       name: 'is RollingOut while an agent still has an older version',

@@ -41,7 +41,7 @@ export function getModelPriority(model: EdgeModelResource): Priority {
   const reason = getReadyReason(model)
   // Without the hub, the status hides whether the model has a problem.
   if (findBlocker(model) !== undefined || ['HubDataLost', 'HubUnreachable'].includes(reason)) return 'problem'
-  return model.status?.phase === 'Ready' ? 'idle' : 'active'
+  return ['Ready', 'Untrained'].includes(model.status?.phase ?? '') ? 'idle' : 'active'
 }
 
 function findBlocker(model: EdgeModelResource): string | undefined {

@@ -94,7 +94,7 @@ export const WARNINGS = {
   GlobalModelServed: {
     conditions: { PersonalizationServed: 'Warning' },
     message: (hasLocalParameters: boolean) =>
-      `the metrics describe the personalized models, but agents serve the global model${hasLocalParameters ? ', whose local parameters are untrained' : ''}: create the campaign with personalization.serve Personalized`,
+      `the metrics describe the personalized models, but agents ${hasLocalParameters ? 'will answer no requests, because the local parameters are untrained in' : 'serve'} the global model: create the campaign with personalization.serve Personalized`,
     advice: info(
       'The metrics describe personalized models, but nodes serve the global one.',
       'To serve the personalized models, create another FederatedRound with spec.personalization.serve set to Personalized.',

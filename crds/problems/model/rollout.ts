@@ -222,5 +222,11 @@ export const ROLLOUT = {
     conditions: { GatesPassed: 'None' },
     message: (gates: readonly string[]) => `passed: ${gates.join(', ')}`,
   },
+  AwaitingTraining: {
+    conditions: { Ready: 'Normal' },
+    message: (version: number, cause: string) =>
+      `the model waits for ${version === 1 ? 'its first' : 'a'} campaign, and answers no requests; version ${version} ${cause}`,
+    note: 'The current version is [untrained](../kinds/edgemodel.md#untrained-versions), so agents answer with status 503. `Ready` is True all the same, and the phase is `Untrained`.',
+  },
   NotServed: { conditions: { RolledOut: 'Normal' }, message: () => 'spec.serving is not set' },
 } satisfies Rows
