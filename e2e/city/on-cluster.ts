@@ -29,7 +29,7 @@ export interface RunningCity extends AsyncDisposable {
   readonly url: string
 }
 
-/** Resolves when the nodes have stored the history and predict with the untrained models. */
+/** Resolves when the replay has sent the history, and every node has readings. */
 export async function startCity(cluster: Cluster, progress: Progress): Promise<RunningCity> {
   await using stack = new AsyncDisposableStack()
   await step(progress, 'deleting what an earlier run left', async () => {
@@ -47,13 +47,20 @@ export async function startCity(cluster: Cluster, progress: Progress): Promise<R
   const url = await forwardPort(cluster, stack)
   const stop = new AbortController()
   const log = (line: string): void => progress.note(`replay: ${line}`)
-  const replaying = replay({ broker: broker.address, nodes: edgeNodes(cluster), signal: stop.signal, log })
+  const live = Promise.withResolvers<undefined>()
+  const replaying = replay({
+    broker: broker.address,
+    nodes: edgeNodes(cluster),
+    signal: stop.signal,
+    log,
+    onLive: () => live.resolve(undefined),
+  })
   stack.defer(async () => {
     stop.abort()
     await replaying
   })
   await step(progress, 'collecting the history', () =>
-    Promise.race([replaying, waitForDistricts(url, 'training')]),
+    Promise.race([replaying, live.promise.then(() => waitForDistricts(url, 'training'))]),
   )
   const resources = stack.move()
   return { url, [Symbol.asyncDispose]: () => resources.disposeAsync() }

@@ -38,10 +38,10 @@ const city = {
   jammed: [] as string[],
   blocked: [] as string[],
   lost: '',
-  timeMs: clock.now() - 3_600_000,
+  timeMs: clock.now() - 10_000,
 }
 
-/** Gives every road a new prediction of both models. */
+/** Gives every road a new prediction of each trained model. */
 function report(): void {
   const { forecastVersion, detectorVersion, jammed, blocked, lost } = city
   const timeMs = ++city.timeMs
@@ -61,8 +61,18 @@ function report(): void {
       timeMs,
       class: blocked.includes(device) ? 'blocked' : 'clear',
     }
-    store.set({ ...twin, dataset: 'congestion', model: 'congestion', prediction: forecast })
-    store.set({ ...twin, dataset: 'incidents', model: 'incidents', prediction: detection })
+    store.set({
+      ...twin,
+      dataset: 'congestion',
+      model: 'congestion',
+      ...(forecastVersion > 1 && { prediction: forecast }),
+    })
+    store.set({
+      ...twin,
+      dataset: 'incidents',
+      model: 'incidents',
+      ...(detectorVersion > 1 && { prediction: detection }),
+    })
   }
 }
 
@@ -111,34 +121,27 @@ it('says that the traffic is simulated, and why the twins API refuses until the 
   await expect.poll(readNotice).toContain('No predictions have arrived yet')
 })
 
-it('shows the first training, and no fault, while the predictions are about the history', async () => {
+it('shows the first training, and no fault, while the twins have no predictions', async () => {
   Object.assign(city, { jammed: ['B3B4'], blocked: ['D3E3'] })
   refresher = setInterval(report, 300)
-  await expect.poll(() => readCard(page, 'Edge nodes')).toMatch(/( v1 v1 Collecting.*){4}/)
-  expect(await readTraining()).toContain('The first training: 0 of 3 steps are done')
+  await expect.poll(() => readCard(page, 'Edge nodes')).toMatch(/( Training.*){4}/)
+  expect(await readTraining()).toContain('The first training: 0 of 2 steps are done')
   expect([await readNotice(), await countRoads('missing')]).toEqual(['', 80])
-})
-
-it('ignores the predictions of untrained models', async () => {
-  city.timeMs = clock.now() - 10_000
-  await expect.poll(readTraining).toContain('1 of 3 steps are done')
-  expect(await readNotice()).toBe('')
-  expect(await countRoads('missing')).toBe(80)
   expect(await readCard(page, 'Leave in ten minutes')).toContain('No current forecast for 8 of 8 roads')
   expect(await readCard(page, 'Incidents')).toContain('No blocked lane is detected. Not watched:')
 })
 
-it('keeps the finished step of a node that is lost during the training, and says that a round may wait', async () => {
+it('says that a round may wait for a node that is lost during the training', async () => {
   city.lost = 'northeast'
-  await expect.poll(readTraining).toMatch(/history: done on 4 of 4[^]*waiting for an unreachable node/)
+  await expect.poll(readTraining).toMatch(/waiting for an unreachable node/)
   city.lost = ''
 })
 
 it('uses the model that is trained first, and counts its step', async () => {
-  city.forecastVersion = 2
+  Object.assign(city, { forecastVersion: 2, timeMs: clock.now() - 10_000 })
   await expect
     .poll(readTraining)
-    .toMatch(/2 of 3 steps[^]*forecast: done on 4 of 4[^]*detector: done on 0 of 4/)
+    .toMatch(/1 of 2 steps[^]*forecast: done on 4 of 4[^]*detector: done on 0 of 4/)
   await expect.poll(() => countRoads('free')).toBe(79)
   expect(await findAxeViolations(page)).toEqual([])
 })

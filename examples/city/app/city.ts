@@ -22,8 +22,6 @@ export class City {
   readonly #log: (line: string) => void
   readonly #entries = new Map<string, Entry>()
   readonly #alerts = new Map<string, AlertState>()
-  /** Districts whose node has stored all past readings. We assume so once the node sends an up-to-date prediction. */
-  readonly #caughtUp = new Set<string>()
   /** Twins of an earlier connection that the current one has not repeated yet. */
   #unconfirmed = new Set<string>()
   #problem: string | undefined = 'the application is connecting to the twins API'
@@ -71,7 +69,7 @@ export class City {
       problem: this.#problem,
       roads: map.segments.map((segment) => this.#describeRoad(segment, nowMs)),
       districts,
-      training: describeTraining(districts, this.#caughtUp.size),
+      training: describeTraining(districts),
       incidents: alerts.map((alert) => ({
         ...alert,
         isStale: alert.isStale || (this.#predict('incidents', alert.segment, nowMs)?.isStale ?? true),
@@ -96,7 +94,6 @@ export class City {
     this.#entries.set(key, { twin, madeMs })
     this.#unconfirmed.delete(key)
     const road = this.map.segments.find(({ name }) => name === twin.device)
-    if (road && nowMs - madeMs <= MAX_AGE_MS) this.#caughtUp.add(road.district)
     if (!road) {
       if (!old) this.#log(`ignoring the twin ${JSON.stringify(key)}: the map has no such road`)
     } else if (twin.dataset === 'incidents') this.#updateAlert(twin.device, nowMs)
@@ -142,7 +139,7 @@ export class City {
         .sort((a, b) => b.timeMs - a.timeMs)
         .at(0),
     )
-    const state = getDistrictState(twins, [forecast, detection], this.#caughtUp.has(name))
+    const state = getDistrictState(twins, [forecast, detection])
     return {
       name,
       state: this.#problem === undefined ? state : 'unknown',
@@ -158,22 +155,19 @@ export class City {
 function getDistrictState(
   twins: readonly Twin[],
   [forecast, detection]: readonly (Prediction | undefined)[],
-  hasHistory: boolean,
 ): DistrictView['state'] {
   if (twins.some(({ stale }) => stale)) return 'unreachable'
-  if (!forecast || !detection) return 'waiting'
-  // Show `training` even if the predictions are old, because training can delay them on a small node.
-  if (!isTrained(forecast.modelVersion) || !isTrained(detection.modelVersion))
-    return hasHistory ? 'training' : 'collecting'
+  if (twins.length === 0) return 'waiting'
+  // A road has a twin from its first reading on, but no prediction until the model is trained.
+  if (!forecast || !detection) return 'training'
   if (forecast.isStale || detection.isStale) return 'silent'
   return isUsable(forecast) && isUsable(detection) ? 'live' : 'training'
 }
 
-function describeTraining(districts: readonly DistrictView[], history: number): TrainingView | undefined {
-  if (!districts.some(({ state }) => state === 'collecting' || state === 'training')) return undefined
+function describeTraining(districts: readonly DistrictView[]): TrainingView | undefined {
+  if (!districts.some(({ state }) => state === 'training')) return undefined
   const count = (isDone: (district: DistrictView) => boolean): number => districts.filter(isDone).length
   return {
-    history,
     forecast: count(({ forecastVersion }) => isTrained(forecastVersion)),
     detector: count(({ detectorVersion }) => isTrained(detectorVersion)),
   }

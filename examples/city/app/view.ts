@@ -19,10 +19,10 @@ export interface DistrictView {
   /** Absent until the district has a twin. */
   readonly node: string | undefined
   /**
-   * `collecting`: the node is still storing the past readings that training needs. `silent`: the node is connected, but
-   * has sent no recent prediction. `unknown`: the twins API is unreachable.
+   * `waiting`: the node has no readings yet. `silent`: the node is connected, but has sent no recent prediction.
+   * `unknown`: the twins API is unreachable.
    */
-  readonly state: 'waiting' | 'collecting' | 'training' | 'live' | 'silent' | 'unreachable' | 'unknown'
+  readonly state: 'waiting' | 'training' | 'live' | 'silent' | 'unreachable' | 'unknown'
   /** Whether a trained detector has a current prediction. */
   readonly isWatched: boolean
   /** Model versions. */
@@ -32,7 +32,6 @@ export interface DistrictView {
 
 /** Training progress, as the number of districts that have finished each step. Twins do not tell the current round. */
 export interface TrainingView {
-  readonly history: number
   readonly forecast: number
   readonly detector: number
 }
@@ -42,7 +41,7 @@ export interface View {
   readonly problem: string | undefined
   readonly roads: readonly RoadView[]
   readonly districts: readonly DistrictView[]
-  /** Present while a connected node predicts with an untrained model. */
+  /** Present while a connected node waits for a trained model. */
   readonly training: TrainingView | undefined
   readonly incidents: readonly (Alert & { readonly route: Route })[]
   readonly route: Route

@@ -15,6 +15,8 @@ export interface ReplayOptions {
   readonly nodes: readonly string[]
   readonly signal: AbortSignal
   readonly log: (line: string) => void
+  /** Called when the broker has the whole history. */
+  readonly onLive?: () => void
 }
 
 /** Retained: when the live day began, in Unix milliseconds. A second history would mix with the first on the nodes. */
@@ -52,6 +54,7 @@ async function play(client: MqttClient, day: Day, options: ReplayOptions): Promi
   if (earlierStartMs !== undefined)
     log(`continuing an earlier replay; clear the retained message ${START_TOPIC} to send the history again`)
   const startMs = earlierStartMs ?? (await sendHistory(client, options))
+  options.onLive?.()
   const getDueMinute = (): number => Math.floor((Date.now() - startMs) / MINUTE_MS)
   log(`sending a new day of simulated traffic, one minute every ${MINUTE_MS / 1000} s`)
   for (let minute = earlierStartMs === undefined ? 0 : getDueMinute() + 1; !signal.aborted; minute++) {

@@ -8,7 +8,6 @@ const NODE_STATES: Record<DistrictView['state'], { label: string; tone: string; 
   live: { label: 'Live', tone: 'good' },
   unknown: { label: 'Unknown', tone: '' },
   waiting: { label: 'Waiting', tone: '', notice: 'No predictions have arrived yet for' },
-  collecting: { label: 'Collecting', tone: '' },
   training: { label: 'Training', tone: 'warn' },
   silent: {
     label: 'No readings',
@@ -50,7 +49,6 @@ function showConnection({ problem, districts }: View): void {
 function describeTraining({ training, districts }: View): Child[] {
   if (!training) return []
   const steps = [
-    ['Collect the history', training.history],
     ['Train the forecast', training.forecast],
     ['Train the detector', training.detector],
   ] as const
@@ -72,7 +70,7 @@ function describeTraining({ training, districts }: View): Child[] {
       : []),
     paragraph(
       'muted',
-      'This takes a few minutes, and the page ignores a model until it is trained. The terminal of ',
+      'This takes a few minutes, and a model predicts nothing until it is trained. The terminal of ',
       html('code', {}, 'tributary run'),
       ' or ',
       html('code', {}, 'kubectl -n city get federatedrounds'),
