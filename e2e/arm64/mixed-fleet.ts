@@ -5,6 +5,7 @@ import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { pino } from 'pino'
+import { useOwnModel } from '#e2e/product/own-model.ts'
 import { writeExample } from '#cli/new/new.ts'
 import { fetchServedVersion, predictOutput } from '#cli/run/inference.ts'
 import { type LocalCampaign, startLocalCampaign } from '#cli/run/local-campaign.ts'
@@ -73,6 +74,7 @@ export async function runMixedFleet(options: FleetOptions): Promise<FleetOutcome
 async function writeFolder({ dir, spec }: FleetOptions): Promise<CampaignFolder> {
   const folder = path.join(dir, 'campaign')
   await writeExample({ example: MODEL, folder, devices: ['x64', 'arm64'], seed: 1 })
+  await useOwnModel(folder)
   const images = globSync(path.join(folder, 'data/arm64/**/*.png')).sort()
   for (const image of images.filter((_, index) => index % KEEP_ONE_IN !== 0)) await rm(image)
   const read = await readCampaignFolder(folder)

@@ -7,7 +7,7 @@ import { createProgress } from '#build/common/progress.ts'
 import { API_VERSION } from '#crds/common/names.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { EXAMPLE, withSpec } from '#e2e/product/campaign-namespace.ts'
-import { applyModelFile, copyDataToNodes, type Manifest, readManifest } from '#e2e/product/example.ts'
+import { applyOwnModelFile, copyDataToNodes, type Manifest, readManifest } from '#e2e/product/example.ts'
 import { clusterDown, clusterUp, productUp } from '#e2e/product/up.ts'
 import { type Recorded, STATUSES_FILE } from './statuses.ts'
 
@@ -66,9 +66,8 @@ const change = (manifest: Manifest, spec: object, name = manifest.metadata.name)
 try {
   await productUp(cluster, progress)
   await copyDataToNodes(cluster, EXAMPLE, 1)
-  await applyModelFile(cluster, EXAMPLE, 'default')
   const profile = await readManifest(EXAMPLE, 'device-profile')
-  const model = await readManifest(EXAMPLE, 'edge-model')
+  const model = await applyOwnModelFile(cluster, EXAMPLE, 'default')
   const round = withSpec(await readManifest(EXAMPLE, 'federated-round'), {
     rounds: 2,
     completion: { minUpdates: 1 },

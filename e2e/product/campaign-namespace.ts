@@ -1,6 +1,6 @@
 // Deploys the digits example into a new namespace, so that each campaign is isolated and starts from version 1.
 import type { Cluster } from '#e2e/cluster/cluster.ts'
-import { applyManifests, applyModelFile } from './example.ts'
+import { applyManifests, applyOwnModelFile } from './example.ts'
 import type { Manifest } from './example.ts'
 import { namespaceManifest } from './install.ts'
 
@@ -19,8 +19,11 @@ export async function startCampaign(
 /** Creates the namespace, the DeviceProfile and the EdgeModel. Agents then start to serve the model. */
 export async function deployModel(cluster: Cluster, namespace: string): Promise<void> {
   await cluster.kubectl(['apply', '--filename=-'], { input: JSON.stringify(namespaceManifest(namespace)) })
-  await applyModelFile(cluster, EXAMPLE, namespace)
-  await applyManifests(cluster, EXAMPLE, namespace, { files: ['device-profile', 'edge-model'] })
+  const model = await applyOwnModelFile(cluster, EXAMPLE, namespace)
+  await applyManifests(cluster, EXAMPLE, namespace, { files: ['device-profile'] })
+  await cluster.kubectl(['apply', `--namespace=${namespace}`, '--filename=-'], {
+    input: JSON.stringify(model),
+  })
 }
 
 /** @param spec see startCampaign */

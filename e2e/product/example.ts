@@ -5,10 +5,12 @@ import path from 'node:path'
 import { parse } from 'yaml'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { checkoutFolder } from '#build/common/paths.ts'
+import { computeDigest } from '#util/digest.ts'
 import { openExample, readSamples } from '../../examples/campaign.ts'
 import { prepare as prepareDigits } from '../../examples/digits/samples.ts'
 import { prepare as prepareTraffic } from '../../examples/traffic/samples.ts'
 import { edgeNodes } from './install.ts'
+import { readOwnModel } from './own-model.ts'
 
 export type ExampleName = 'digits' | 'traffic'
 
@@ -47,9 +49,27 @@ async function readTestSamples(name: ExampleName, file: string): Promise<Labelle
   return Array.from(y, (label, row) => ({ features: [...x.subarray(row * width, (row + 1) * width)], label }))
 }
 
+/** Applies the ConfigMap of `readOwnModel`, and returns the EdgeModel for it. */
+export async function applyOwnModelFile(
+  cluster: Cluster,
+  name: ExampleName,
+  namespace: string,
+): Promise<Manifest> {
+  const file = await readOwnModel(exampleFolder(name))
+  await applyModelFile(cluster, name, namespace, file)
+  const model = await readManifest(name, 'edge-model')
+  const source = { ...(model.spec['source'] as object), digest: computeDigest(file) }
+  return { ...model, spec: { ...model.spec, source } }
+}
+
 /** Creates or updates the model's ConfigMap. */
-export async function applyModelFile(cluster: Cluster, name: ExampleName, namespace: string): Promise<void> {
-  const file = await readFile(path.join(exampleFolder(name), 'model.onnx'))
+export async function applyModelFile(
+  cluster: Cluster,
+  name: ExampleName,
+  namespace: string,
+  own?: Buffer,
+): Promise<void> {
+  const file = own ?? (await readFile(path.join(exampleFolder(name), 'model.onnx')))
   const configMap = {
     apiVersion: 'v1',
     kind: 'ConfigMap',

@@ -9,6 +9,7 @@ import { run } from '#build/common/run.ts'
 import { EXAMPLE, withSpec } from './campaign-namespace.ts'
 import { readManifest } from './example.ts'
 import { edgeNodes } from './install.ts'
+import { useOwnModel } from './own-model.ts'
 import { CLI_PROGRAM } from '#cli/testing/entry.ts'
 
 /** Returns the digest of the published model. `spec` is as for startCampaign. */
@@ -17,6 +18,7 @@ export async function runLocally(cluster: Cluster, spec: Record<string, unknown>
   try {
     const campaign = path.join(folder, 'campaign')
     await writeExample({ example: EXAMPLE, folder: campaign, devices: edgeNodes(cluster), seed: 1 })
+    await useOwnModel(campaign)
     const round = withSpec(await readManifest(EXAMPLE, 'federated-round'), spec)
     await writeFile(path.join(campaign, 'manifests/federated-round.yaml'), JSON.stringify(round))
     const out = path.join(folder, 'out')

@@ -1,4 +1,6 @@
 // Uses `kubectl tributary push` and `versions` on a cluster, with the hub up and down.
+import { mkdtempDisposable, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { run } from '#build/common/run.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
@@ -10,6 +12,7 @@ import { type Ref, waitForRollout } from './campaign-status.ts'
 import { exampleFolder } from './example.ts'
 import { predictClasses } from './inference.ts'
 import { edgeNodes, NAMESPACE, namespaceManifest } from './install.ts'
+import { readOwnModel } from './own-model.ts'
 import { CLI_PROGRAM } from '#cli/testing/entry.ts'
 
 const MINUTE = 60_000
@@ -62,7 +65,10 @@ export async function pushToNodes(
 ): Promise<{ pushed: string; served: string[]; versions: string }> {
   await createModel(cluster, ref)
   await waitForApi(cluster, 'True')
-  const pushed = await runOnModel(cluster, ref, 'push', path.join(exampleFolder(EXAMPLE), 'model.onnx'))
+  await using folder = await mkdtempDisposable(path.join(tmpdir(), 'tributary-push-'))
+  const file = path.join(folder.path, 'model.onnx')
+  await writeFile(file, await readOwnModel(exampleFolder(EXAMPLE)))
+  const pushed = await runOnModel(cluster, ref, 'push', file)
   await waitForRollout(cluster, ref, 3 * MINUTE, 'v1')
   const predictions = await Promise.all(
     edgeNodes(cluster).map((node) => predictClasses(cluster, node, `${ref.namespace}.${ref.name}`, [sample])),

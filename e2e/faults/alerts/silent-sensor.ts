@@ -10,7 +10,7 @@ import { waitFor } from '#e2e/cluster/wait.ts'
 import { deleteNamespace } from '#e2e/product/campaign-namespace.ts'
 import { type Ref, waitForRollout } from '#e2e/product/campaign-status.ts'
 import { apply, waitForProfile } from '#e2e/product/device-scenario.ts'
-import { applyModelFile, exampleFolder, type Manifest } from '#e2e/product/example.ts'
+import { applyOwnModelFile, exampleFolder, type Manifest } from '#e2e/product/example.ts'
 import { namespaceManifest } from '#e2e/product/install.ts'
 import { EDGE_NODES } from './edge-faults.ts'
 import type { Observer } from './observer.ts'
@@ -67,8 +67,7 @@ async function deploy(cluster: Cluster, address: string): Promise<void> {
     failSafe: { afterSeconds: 10, payload: 'timer' },
   }
   await apply(cluster, PROFILE, namespaceManifest(PROFILE.namespace))
-  await applyModelFile(cluster, 'traffic', PROFILE.namespace)
-  await apply(cluster, PROFILE, await read('manifests/edge-model.yaml'))
+  await apply(cluster, PROFILE, await applyOwnModelFile(cluster, 'traffic', PROFILE.namespace))
   await waitForRollout(cluster, { ...PROFILE, name: signals.model }, TIMEOUT_MS)
   const profile = await read('sensors/device-profile.yaml')
   const nodeSelector = { matchLabels: { 'kubernetes.io/hostname': NODE } }
