@@ -46,9 +46,13 @@ export async function compareCommands(folder: string, agent: Agent, python: stri
   }
   const settings = { hub: agent.hub, sensors: [sensor], actuators: [actuator], agentPort: agent.port }
   const collector = await startCollector(folder, { ...settings, program: bundlePath('edge-agent') })
-  cleanUp.defer(async () => void (await collector.kill('SIGKILL')))
+  cleanUp.defer(async () => {
+    await collector.kill('SIGKILL')
+  })
   const script = startService(folder, python, 'mqtt', broker.port)
-  cleanUp.defer(async () => void (await script.stop()))
+  cleanUp.defer(async () => {
+    await script.stop()
+  })
   const ours = await measure(device, 'collector')
   const theirs = await measure(device, 'script')
   return row({

@@ -148,7 +148,7 @@ it("answers rows with gaps, codes and new categories alike, by every way from tr
     for (const [way, numbers] of Object.entries(answers))
       expect(numbers.map(Math.fround), way).toEqual(trained)
   }
-  await fc.assert(fc.asyncProperty(fc.array(row, { minLength: 1, maxLength: 12 }), check), { numRuns: 40 })
+  await fc.assert(fc.property(fc.array(row, { minLength: 1, maxLength: 12 }), check), { numRuns: 40 })
 })
 
 describe('a record', () => {

@@ -20,7 +20,7 @@ import { buildStatus } from './status.ts'
 import { planConversions } from './conversions.ts'
 
 /** Phases that need no polling: only an external change can end them. */
-const SETTLED_PHASES = ['Ready', 'Refused', 'RolledBack']
+const SETTLED_PHASES = ['Ready', 'Untrained', 'Refused', 'RolledBack']
 
 /** Polling interval while work is pending; the hub's change stream usually triggers a reconcile sooner. */
 const REQUEUE_MS = 15_000

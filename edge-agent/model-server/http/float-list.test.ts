@@ -5,7 +5,7 @@ import { readFloatList } from './float-list.ts'
 
 const read = (list: string) => readFloatList(Buffer.from(`{"data" : ${list}, "more": 1}`))
 
-it('gives the float32 numbers that JSON.parse gives', () => {
+it('gives the float32 numbers that JSON.parse gives', async () => {
   const double = fc.double({ min: -3e38, max: 3e38, noNaN: true })
   // Halfway between two float32 numbers, the smallest error would round the other way.
   const halfway = fc.integer({ min: 2 ** 23, max: 2 ** 24 }).map((whole) => (whole + 0.5) / 2 ** 20)
@@ -14,7 +14,7 @@ it('gives the float32 numbers that JSON.parse gives', () => {
     halfway.map(String),
     fc.stringMatching(/^-?(0|[1-9]\d{0,12})(\.\d{1,30})?([eE][-+]?1?\d)?$/),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(text, { minLength: 1 }), (texts) => {
       const list = `[ ${texts.join(',\n ')}]`
       expect(read(list)?.values).toEqual(Float32Array.from(JSON.parse(list) as number[]))

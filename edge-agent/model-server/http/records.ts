@@ -119,7 +119,8 @@ function joinAnswers(
     json += sample === 0 ? '{' : ',{'
     // Only steps have these: their time and their group.
     for (const [name, cells] of kept) json += `${JSON.stringify(name)}:${JSON.stringify(cells[sample])},`
-    json += reason === undefined ? answers[next++] : `"prediction":null,"reason":${JSON.stringify(reason)}`
+    json +=
+      reason === undefined ? (answers[next++] ?? '') : `"prediction":null,"reason":${JSON.stringify(reason)}`
     json += names ? `,"missing":${JSON.stringify([...names])}}` : '}'
   }
   return `${json}]`

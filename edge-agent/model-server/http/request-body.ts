@@ -167,7 +167,8 @@ export function validate<Schema extends z.ZodType>(value: unknown, schema: Schem
   const result = schema.safeParse(value)
   if (result.success) return result.data
   const issue = result.error.issues[0]
-  throw new HttpError(400, `${issue?.path.join('.') || 'the request body'}: ${issue?.message ?? 'malformed'}`)
+  const field = issue?.path.length ? issue.path.join('.') : 'the request body'
+  throw new HttpError(400, `${field}: ${issue?.message ?? 'malformed'}`)
 }
 
 /** The caller must have reserved the memory. */

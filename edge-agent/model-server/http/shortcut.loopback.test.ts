@@ -35,7 +35,7 @@ const port = await openPort(api, {
   host: '127.0.0.1',
   port: 0,
   maximumConnections: 9,
-  onEvicted() {},
+  onEvicted: () => undefined,
   log,
   shortcut,
 })

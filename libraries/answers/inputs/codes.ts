@@ -17,7 +17,7 @@ export function withCodes(
   const { columns: rules = [], calendar = {} } = reading.dataset
   const byName = new Map(rules.map((each) => [each.name, each]))
   const masks = inputs.flatMap(({ columns = [] }) => columns.map(({ padding }) => padding?.mask))
-  const derived = new Set<unknown>([...Object.values(calendar as object), ...masks])
+  const derived = new Set<unknown>([...Object.values(calendar as Record<string, unknown>), ...masks])
   const describe = (column: InputColumn): InputColumn => {
     if (derived.has(column.name)) return column
     const own = { ...byName.get('*'), ...byName.get(column.name), name: column.name }

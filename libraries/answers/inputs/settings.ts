@@ -36,7 +36,7 @@ export function describeInputs({ inputs }: ModelInterface): Settings {
     // Each named input picks its values from these rows in its own order.
     ...(window && { window: isNamed ? { ...window, order: 'RowsFirst' } : window }),
     ...(isNamed && { inputs: named }),
-  } as Settings
+  }
 }
 
 /** Returns the settings for a table without labels. `dataset` is that of a manifest, or else the version's own. */
@@ -67,27 +67,16 @@ function getStoredDataset(model: ModelInterface): object {
 export const isSeries = (settings: DatasetConfiguration): boolean =>
   (settings.window?.rows ?? 1) > 1 || settings.longForm !== undefined || combinesRows(settings)
 
-/**
- * Leaves out the settings that would demand a column which the model can do without.
- * @param has whether the table has a column
- */
-export function fitToColumns(
-  given: DatasetConfiguration,
-  has: (name: string) => boolean,
-): DatasetConfiguration {
+/** Whether the table has a column. */
+type Has = (name: string) => boolean
+
+/** Leaves out the settings that would demand a column which the model can do without. */
+export function fitToColumns(given: DatasetConfiguration, has: Has): DatasetConfiguration {
   const wide = given.longForm && !has(given.longForm.tagColumn) ? toWideForm(given) : given
-  const { time, groupBy = [], calendar, where = {}, ...others } = wide
-  const hasTime = time !== undefined && has(time.column)
-  const derived = listCalendarColumns(calendar).filter(
-    (name) => others.featureColumns?.includes(name) ?? true,
-  )
-  // Without a time, the table may state the hour or the weekday itself.
-  const derives = derived.length > 0 && (hasTime || !derived.every(has))
-  // A model that names no columns would take the time and the group for inputs.
-  const isKeyed = isSeries(wide) || (!others.featureColumns && (hasTime || !time))
+  const { time, groupBy, calendar, where = {}, ...others } = wide
+  const { isKeyed, groups } = findKeys(wide, has)
+  const derives = derivesCalendar(wide, has)
   const filters = Object.entries(where).filter(([name]) => has(name))
-  // Series that share a table have equal times, and no window spans those. Without times, nothing would show it.
-  const groups = isKeyed ? groupBy.filter((name) => has(name) || (!time && isSeries(wide))) : []
   return {
     ...others,
     ...(time && (isKeyed || derives) && { time }),
@@ -95,6 +84,21 @@ export function fitToColumns(
     ...(groups.length > 0 && { groupBy: groups }),
     ...(filters.length > 0 && { where: Object.fromEntries(filters) }),
   }
+}
+
+function findKeys(settings: DatasetConfiguration, has: Has): { isKeyed: boolean; groups: string[] } {
+  const { time, groupBy = [], featureColumns } = settings
+  // A model that names no columns would take the time and the group for inputs.
+  const isKeyed = isSeries(settings) || (!featureColumns && (!time || has(time.column)))
+  // Series that share a table have equal times, and no window spans those. Without times, nothing would show it.
+  const groups = isKeyed ? groupBy.filter((name) => has(name) || (!time && isSeries(settings))) : []
+  return { isKeyed, groups }
+}
+
+function derivesCalendar({ time, calendar, featureColumns }: DatasetConfiguration, has: Has): boolean {
+  const derived = listCalendarColumns(calendar).filter((name) => featureColumns?.includes(name) ?? true)
+  // Without a time, the table may state the hour or the weekday itself.
+  return derived.length > 0 && ((time !== undefined && has(time.column)) || !derived.every(has))
 }
 
 /** The same readings with a column for each tag. Within a step of a long table, the last reading counts. */

@@ -21,7 +21,7 @@ export function formatAnswers(outputs: readonly TensorValue[], data: DataDescrip
   const answers = new Array<string>(count).fill('')
   for (const [name, cells] of fields) {
     const key = `${answers[0] === '' ? '' : ','}${JSON.stringify(name)}:`
-    for (let at = 0; at < count; at++) answers[at] += key + cells[at]
+    for (let at = 0; at < count; at++) answers[at] = `${answers[at]}${key}${cells[at]}`
   }
   return answers
 }
