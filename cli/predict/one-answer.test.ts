@@ -14,7 +14,7 @@ import { Session } from '#edge-agent/model-server/runtime/session.ts'
 import { ServedModels } from '#edge-agent/testing/served-models.ts'
 import { mergeDatasets } from '#operator/federated-round/reading.ts'
 import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
-import { applyDataSettings, type PlannedData, withReading } from '#training/data/data.ts'
+import { applyDataSettings, type PlannedData, withCampaignSettings } from '#training/data/data.ts'
 import { withClassWeights } from '#training/data/stored-weights.ts'
 import { modelBytes, type ModelParts, node, x } from '#training/testdata/models.ts'
 import { linearModel, toCsv } from '../testing/job-folder.ts'
@@ -38,7 +38,7 @@ function buildVersion(parts: ModelParts, data: PlannedData, ...datasets: object[
   const featureColumns = data.columns?.map(({ name }) => name)
   const offered = datasets.map((own) => ({ labelColumns: [], featureColumns, window: data.window, ...own }))
   const reading = JSON.stringify(mergeDatasets(offered as unknown as NodeDataset[], false))
-  return withReading(applyDataSettings(modelBytes(parts), JSON.stringify(data)), reading)
+  return withCampaignSettings(applyDataSettings(modelBytes(parts), JSON.stringify(data)), { reading })
 }
 
 function write(name: string, content: string | Uint8Array): string {

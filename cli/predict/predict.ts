@@ -22,6 +22,7 @@ import { chooseSettings } from './settings.ts'
 import { readTableSamples } from './table.ts'
 import { getFixedSize, scoreSamples } from '#answers/inputs/score.ts'
 import type { TensorValue } from '#answers/tensors.ts'
+import { descriptionIn } from '#training/data/data-description.ts'
 
 export interface PredictFlags {
   readonly keep?: readonly string[]
@@ -70,6 +71,10 @@ async function loadSession(file: string): Promise<Session> {
     if (hasGeneratedWeights(bytes))
       throw new Error(
         'it still has its generated weights; use the file that simulate or run saves with --out',
+      )
+    if (descriptionIn(bytes)?.lacksLocalParameters)
+      throw new Error(
+        "its local parameters are untrained, because each node keeps its own; ask a node's agent, or train with Ditto or without personalization",
       )
     return await Session.load(bytes)
   } catch (error) {

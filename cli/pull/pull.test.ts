@@ -23,11 +23,14 @@ const MANIFEST: ModelVersionManifest = {
   samples: 0,
 }
 
-function verify(changes: Partial<ModelVersionManifest>): ModelVersionManifest {
+function verify(
+  changes: Partial<ModelVersionManifest>,
+  wanted: Parameters<typeof verifyVersion>[2] = WANTED,
+): ModelVersionManifest {
   const signed = { ...MANIFEST, ...changes }
   const manifest = signManifest(signed, keys.privateKey).toString('base64')
   const response = { uid: 'restored', signedUid: 'u', version: signed.version, manifest, publicKey: '' }
-  return verifyVersion(response, [generateKeyPairSync('ed25519').publicKey, keys.publicKey], WANTED)
+  return verifyVersion(response, [generateKeyPairSync('ed25519').publicKey, keys.publicKey], wanted)
 }
 
 it.each([
@@ -52,6 +55,13 @@ it.each([{ namespace: 'office' }, { name: 'fan' }, { version: 2 }, { uid: 'delet
     expect(() => verify(changes)).toThrow('expected version 3 of plant/pump (UID u)')
   },
 )
+
+it('pulls an untrained version only by its number', () => {
+  const latest = { ...WANTED, version: undefined }
+  expect(() => verify({ untrained: ['Scales'] }, latest)).toThrow('add --version 3')
+  expect(verify({ untrained: ['Scales'] })).toMatchObject(WANTED)
+  expect(verify({ untrained: ['LocalParameters'] }, latest)).toMatchObject(WANTED)
+})
 
 it('rejects a key of another kind', () => {
   const pem = generateKeyPairSync('ec', { namedCurve: 'P-256' }).publicKey.export({

@@ -6,6 +6,7 @@ import { type ModelVersionManifest, verifyManifest } from '#federation/artifact/
 import type { SignedVersion } from '#federation/wire/subresources.ts'
 import { tryCall } from '#util/attempt.ts'
 import { type Format, FORMATS } from './formats.ts'
+import { describeUntrained, isUntrained } from '#federation/artifact/untrained.ts'
 
 export interface Download {
   readonly file: 'model' | 'tflite'
@@ -38,6 +39,11 @@ export function verifyVersion(
   const found = describe(manifest, manifest.uid)
   const expected = describe(wanted)
   if (found !== expected) throw new Error(`the signed manifest is for ${found}; expected ${expected}`)
+  // The file itself cannot tell `predict` or another server that its scales are placeholders.
+  if (wanted.version === undefined && isUntrained(manifest))
+    throw new Error(
+      `version ${manifest.version} of ${manifest.name} ${describeUntrained(manifest.untrained ?? [])}. To pull it all the same, add --version ${manifest.version}`,
+    )
   return manifest
 }
 

@@ -4,7 +4,7 @@ import type { OutputFile, PublishParts } from '#federation/coordinator/compiler.
 import { isTensorDescriptor, TensorDescriptor } from '#federation/trainer/descriptor.ts'
 import { withAnomalyThreshold } from '#training/data/anomaly-score.ts'
 import { withClassWeights } from '#training/data/stored-weights.ts'
-import { withClassThreshold, withReading } from '#training/data/data.ts'
+import { withCampaignSettings, withClassThreshold } from '#training/data/data.ts'
 import { readManifest } from '#training/manifest.ts'
 import { publishModel } from '#training/onnx/publish.ts'
 import { withTfliteForm } from '#training/tflite/form.ts'
@@ -35,6 +35,6 @@ export async function publish(parts: PublishParts, output: WriteOutput): Promise
     nestsWeights: parts.nestsWeights,
   })
   return finish(
-    withTfliteForm(withAnomalyThreshold(withReading(weighted, parts.reading), parts.anomalyThreshold)),
+    withTfliteForm(withAnomalyThreshold(withCampaignSettings(weighted, parts), parts.anomalyThreshold)),
   )
 }

@@ -13,6 +13,7 @@ import { storeTfliteForm, withFormSettings } from './tflite-form.ts'
 import type { Model } from './stored-model.ts'
 import type { ModelRegistry } from '../recovery/adoption.ts'
 import type { Deletions } from '../recovery/deletions.ts'
+import { LOCAL_PARAMETERS } from '#federation/artifact/untrained.ts'
 
 export interface Publication
   extends
@@ -134,6 +135,7 @@ export function toPublishParts(blobs: PublisherContext['blobs'], publication: Pu
     classWeights: publication.classWeights,
     reading: publication.reading,
     nestsWeights: publication.nestsWeights,
+    lacksLocalParameters: publication.untrained?.includes(LOCAL_PARAMETERS),
     formResults: publication.formResults,
   }
 }

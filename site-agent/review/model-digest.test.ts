@@ -3,7 +3,7 @@ import { filled, modelBytes, node, x } from '#training/testdata/models.ts'
 import { parseTraining } from '#federation/coordinator/plan/plan.ts'
 import { compileForPod } from '#training/compiler/memory/pod.ts'
 import { withDescription } from '#training/data/data-description.ts'
-import { withReading } from '#training/data/data.ts'
+import { withCampaignSettings } from '#training/data/data.ts'
 import { withClassWeights } from '#training/data/stored-weights.ts'
 import { constant } from '#training/data/preprocessing.ts'
 import { CENTERS } from '#training/onnx/proto/scale-names.ts'
@@ -59,7 +59,12 @@ const RELEASED = {
 
 it.each([
   ['no weights', UNTRAINED, undefined],
-  ['settings for raw values', withReading(UNTRAINED, '{"formatVersion":1,"dataset":{}}'), undefined],
+  [
+    'settings for raw values',
+    withCampaignSettings(UNTRAINED, { reading: '{"formatVersion":1,"dataset":{}}' }),
+    undefined,
+  ],
+  ['untrained local parameters', withCampaignSettings(UNTRAINED, { lacksLocalParameters: true }), undefined],
   ['the weights of the default', train([0.6, 9], true), undefined],
   ['measured weights', train([0.6, 9]), RELEASED.measured],
   ['estimated weights', train([]), RELEASED.estimated],

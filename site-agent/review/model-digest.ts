@@ -20,6 +20,12 @@ import { FORM_KEY } from '#training/tflite/recipe.ts'
 
 const SCALES = [CENTERS, WIDTHS, SUBSTITUTES, LABEL_CENTERS, LABEL_WIDTHS]
 const SCALING = ['Where', 'Sub', 'Div', 'Mul', 'Add']
+const SET_BY_CAMPAIGN = {
+  anomaly: undefined,
+  threshold: undefined,
+  reading: undefined,
+  lacksLocalParameters: undefined,
+}
 /** They hold the .tflite form of each version, which a site never computes with. */
 const isOfForm = (key: string): boolean => key.startsWith(FORM_KEY) || key === 'tributary.quantization'
 
@@ -38,7 +44,7 @@ export async function identifyModel(
     .filter(({ key }) => key !== DATA_KEY && !isOfForm(key))
     .map(({ key, value }) => [key, value])
   const { classWeights, trainingWeights, roughWeights, nestsWeights, ...stored } = descriptionIn(file) ?? {}
-  const description = { ...stored, anomaly: undefined, threshold: undefined, reading: undefined }
+  const description = { ...stored, ...SET_BY_CAMPAIGN }
   const graph = computeDigest(toBinary(ModelProtoSchema, { ...model, metadataProps: [] }))
   const identity = { digest: digestValue([graph, metadata, description]), operators: countOperators(nodes) }
   if (!classWeights || nestsWeights) return identity

@@ -1,5 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest'
 
+import { withCampaignSettings } from '#training/data/data.ts'
 import { ENTRY } from '../../testing/edge-process.ts'
 import { publish } from '../../testing/published-models.ts'
 import { createInferenceApi } from '../http/api.ts'
@@ -21,9 +22,12 @@ it.each([
   { untrained: ['Scales'], round: 0, says: 'has not learned its scales yet' },
   { untrained: ['LocalParameters'], round: 0, says: 'needs personal parameters' },
   { untrained: ['LocalParameters'], round: 3, says: undefined },
+  { untrained: undefined, round: 0, says: 'needs personal parameters' },
 ])('answers for $untrained with personal parameters of round $round', async ({ untrained, round, says }) => {
   const { manifest, model } = publish({ signed: { untrained } })
-  const thread = await ModelThread.load(ENTRY, model)
+  // Without a signed entry, the file's own mark counts.
+  const file = untrained ? model : withCampaignSettings(model, { lacksLocalParameters: true })
+  const thread = await ModelThread.load(ENTRY, file)
   onTestFinished(async () => await thread.terminate())
   const catalog = new Catalog()
   const personal = { round, triedRound: round, reason: '', message: '' }

@@ -15,12 +15,12 @@ import { readModel } from '#training/onnx/read.ts'
 import { COMPILED_OPSET, writeModel } from '#training/onnx/write.ts'
 import type { WriteOutput } from '../output.ts'
 import { readTreeSignature, type TreeSignature } from './signature.ts'
-import { withReading } from '#training/data/data.ts'
+import { withCampaignSettings } from '#training/data/data.ts'
 
 export async function publishTrees(parts: PublishParts, output: WriteOutput): Promise<OutputFile> {
   const descriptor = await readTreeDescriptor(parts.manifest)
   const forest = decodeForest(descriptor.trees, await readFile(parts.parameters))
-  const model = withReading(writeTrees(await readFile(parts.model), descriptor, forest), parts.reading)
+  const model = withCampaignSettings(writeTrees(await readFile(parts.model), descriptor, forest), parts)
   return output(
     withClassWeights(model, {
       trained: forest.classWeights,

@@ -214,8 +214,9 @@ export interface PublishParts extends Pick<CompileSettings, 'type'> {
   readonly classWeights?: readonly number[] | undefined
   /** JSON of the settings for raw values. If absent, the new version keeps those of `model`. */
   readonly reading?: string | undefined
-  /** See `DataDescription`. */
+  /** See `DataDescription` for these two. */
   readonly nestsWeights?: boolean | undefined
+  readonly lacksLocalParameters?: boolean | undefined
   /** Both apply only to a quantized source. */
   readonly form?: FormSettings | undefined
   readonly formResults?: FormResults | undefined

@@ -68,6 +68,8 @@ export const DataDescription = z.object({
   anomaly: z.object({ threshold: z.number().optional() }).optional(),
   /** How the campaign's nodes turned raw values into the input. answers/reading.ts defines it, with its own version. */
   reading: z.unknown().optional(),
+  /** Set if the campaign's nodes have kept some parameters, which are therefore untrained in this file. */
+  lacksLocalParameters: z.boolean().optional(),
 })
 export type DataDescription = z.infer<typeof DataDescription>
 export type DescribedInput = z.infer<typeof InputContent> & { name?: string }

@@ -207,10 +207,16 @@ export function withClassThreshold(published: Uint8Array): Uint8Array {
   return withDescription(published, { ...description, ...describeClassThreshold(published, description) })
 }
 
-/** @param reading JSON of a campaign's settings for raw values, which replace those of the base version */
-export function withReading(published: Uint8Array, reading: string | undefined): Uint8Array {
-  if (reading === undefined) return published
-  return withDescription(published, { ...descriptionIn(published), reading: JSON.parse(reading) as unknown })
+/** @param campaign its `reading` is the JSON of the settings for raw values, which replace those of the base version */
+export function withCampaignSettings(
+  published: Uint8Array,
+  campaign: { readonly reading?: string | undefined } & Pick<DataDescription, 'lacksLocalParameters'>,
+): Uint8Array {
+  const { reading, lacksLocalParameters } = campaign
+  const base = descriptionIn(published)
+  if (reading === undefined && lacksLocalParameters === base?.lacksLocalParameters) return published
+  const stored = reading === undefined ? base?.reading : (JSON.parse(reading) as unknown)
+  return withDescription(published, { ...base, reading: stored, lacksLocalParameters })
 }
 
 function withOutputSettings(model: Uint8Array, { reconstruct, labelScale }: PlannedData): Uint8Array {
