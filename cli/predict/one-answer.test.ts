@@ -292,15 +292,17 @@ describe('a series', () => {
     )
   })
 
-  it('needs its times, but no group', async () => {
+  it('needs its times and its group', async () => {
     await agent.add('times', meters)
-    const own = rows.slice(0, 4).flatMap(({ meter, ...row }) => (meter === 'a' ? row : []))
-    expect((await askRecords('times', own))[0]).toEqual({ prediction: [20, 10, 21, 11] })
-    expect((await predictRows(meters, toCsv(own)))[0]).toEqual(['20', '10', '21', '11', ''])
+    const misspelled = rows.map(({ meter, ...row }) => ({ ...row, meter_id: meter }))
+    expect(JSON.stringify(await agent.post('times', { instances: misspelled }))).toContain(
+      'no record has the field \\"meter',
+    )
+    await expect(predictRows(meters, toCsv(misspelled))).rejects.toThrow('it has no column "meter"')
     expect((await agent.post('times', { instances: [{ kwh: 1 }] })).body).toEqual({
-      error: 'instances: no record has the field "time"; send each row with "time"',
+      error: 'instances: no record has the field "time"; send each row with "time" and "meter"',
     })
-    await expect(predictRows(meters, 'kwh,id\n1,a\n2,b\n')).rejects.toThrow('it has no column "time"')
+    await expect(predictRows(meters, 'kwh,meter\n1,a\n2,b\n')).rejects.toThrow('it has no column "time"')
   })
 
   it('has an answer for each step if the data set combines rows, and a limit on empty steps', async () => {
@@ -317,6 +319,34 @@ describe('a series', () => {
       instances: [at('2004-01-01T00:00Z'), at('2024-01-01T00:00Z')],
     })
     expect(body).toEqual({ error: expect.stringContaining('send records that are closer in time') as string })
+  })
+
+  it('holds a value in any order of the records, and reports those that are in no step', async () => {
+    const columns = [{ name: 'kwh', carryForwardSeconds: 600 }]
+    const settings = { time, stepSeconds: 60, columns }
+    await agent.add(
+      'held',
+      buildVersion(echo(2), { columns: [{ name: 'kwh' }, { name: 'volts' }] }, settings),
+    )
+    const answers = await askRecords('held', [
+      { time: '2024-01-01T00:01Z', volts: 2 },
+      { time: '2024-01-01T00:00Z', kwh: 5, volts: 1 },
+      { time: '2024-01-01T00:01Z', kwh: '1,250', volts: 9 },
+      { time: 'soon', kwh: 7, volts: 3 },
+    ])
+    expect(answers.map(({ prediction, reason }) => prediction ?? reason)).toEqual([
+      [5, 1],
+      [5, 2],
+      expect.stringMatching(/^instances\[2]: column "kwh" has "1,250", whose comma/),
+      expect.stringMatching(/^instances\[3]: .*"soon"/),
+    ])
+  })
+
+  it('keeps groups apart whose IDs are longer than a JavaScript number', async () => {
+    await agent.add('long', meters)
+    const raw = (JSON as JSON & { rawJSON(text: string): unknown }).rawJSON
+    const instances = rows.slice(2, 4).map((row, at) => ({ ...row, meter: raw(`154181560360603648${at}`) }))
+    expect((await askRecords('long', instances)).map(({ prediction }) => prediction)).toEqual([null, null])
   })
 
   it('is no series for a model of single rows, which needs neither time nor group', async () => {

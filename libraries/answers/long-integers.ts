@@ -11,6 +11,14 @@ export function hasLongInteger(values: readonly unknown[], depth: number): boole
   })
 }
 
+/** Searches objects too, and passes over fractions. The caller must have limited the depth. */
+export function mayHaveLongInteger(value: unknown): boolean {
+  if (typeof value === 'number') return Math.abs(value) > Number.MAX_SAFE_INTEGER
+  if (typeof value !== 'object' || value === null) return false
+  for (const key in value) if (mayHaveLongInteger((value as Record<string, unknown>)[key])) return true
+  return false
+}
+
 /** Wraps integers of 16 or more digits in quotes. */
 export function quoteLongIntegers(json: string): string {
   let inString = false

@@ -128,9 +128,10 @@ function mergeSeries(datasets: readonly NodeDataset[]): Partial<NodeDataset> {
   const detected =
     column === undefined ? undefined : { column, timeOfDayColumn, timeZone, format: 'Auto' as const }
   const isSeries = (first.window?.rows ?? 1) > 1 || (first.stepSeconds ?? first.longForm) !== undefined
+  const groups = datasets.map(({ groupBy = [] }) => groupBy)
   return {
     time: pickAgreed(datasets, ({ time }) => time) ?? detected,
-    groupBy: orNothing([...new Set(datasets.flatMap(({ groupBy = [] }) => groupBy))]),
+    groupBy: orNothing(groups.toSorted((one, other) => other.length - one.length)[0] ?? []),
     calendar: getCalendar(first),
     stepSeconds: first.stepSeconds,
     fillSteps: first.fillSteps,

@@ -67,7 +67,7 @@ export function proposeCalendar(
   const own = listNames(model.inputs?.[0]?.columns ?? [])
   const reason =
     'These inputs are derived from the time. If the times have offsets or are in UTC, add the local timeZone.'
-  const evidence = `derived ${formatList(listNames(added), PARTS.length)} from the time, which clients of the HTTP API must send too`
+  const evidence = `derived ${formatList(listNames(added), PARTS.length)} from the time, which a request with tensors must include`
   const names = [...new Set([...own, ...listNames(added)])]
   return [
     set('dataset.calendar', calendar, reason),

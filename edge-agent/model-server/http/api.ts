@@ -94,6 +94,7 @@ export function createInferenceApi(options: OpenInferenceOptions): Hono & { read
   const predict: Handler = (c) => answer(c, (exchange) => handleInference(exchange, toModelPath(c), context))
   const extensions = ['binary_tensor_data']
   get('/v2/health/live', (c) => c.json({ live: true }))
+  get('/', (c) => c.json({ status: 'alive' }))
   get('/v2/health/ready', (c) => {
     // A parameter and not a route, so that the chart's probe also works with an older image, which ignores it.
     const ready = c.req.query('scope') === 'pod' ? isPodReady() : isServerReady()

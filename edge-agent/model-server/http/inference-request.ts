@@ -5,7 +5,7 @@ import * as z from 'zod'
 
 import { HttpError } from './errors.ts'
 import { type Exchange, warn } from './exchange.ts'
-import { hasLongInteger, quoteLongIntegers } from '#answers/long-integers.ts'
+import { hasLongInteger, mayHaveLongInteger, quoteLongIntegers } from '#answers/long-integers.ts'
 import { ELEMENT_ARRAYS, type TensorDescription } from '#answers/tensors.ts'
 import {
   AnyArray,
@@ -98,7 +98,8 @@ export function parseInferenceRequest(
     throw new HttpError(400, `send either ${EXAMPLE}`)
   if (instances === undefined)
     return parseTensors(exchange, validate(value, InferRequest), { body, length }, memory)
-  const { id, instances: records } = validate(value, Records)
+  const { id, instances: rounded } = validate(value, Records)
+  const records = withExactIntegers(rounded, json, memory)
   if (Object.keys(value as object).some((key) => !(key in Records.shape)))
     warn(exchange, 'fields other than id and instances were ignored')
   return { id: id ?? randomUUID(), records }
@@ -201,6 +202,13 @@ function withLongIntegers(inputs: Input[], json: Uint8Array, memory: Reservation
   const text = new TextDecoder().decode(json)
   const exact = InferRequest.parse(parseLenientJson(quoteLongIntegers(text))).inputs
   return inputs.map((input, index) => (losesDigits(input) ? { ...input, data: exact[index]?.data } : input))
+}
+
+/** A category or a group may be an ID of 16 or more digits, which a number would round to its neighbor. */
+function withExactIntegers(records: unknown[], json: Buffer, memory: Reservation): unknown[] {
+  if (!mayHaveLongInteger(records)) return records
+  reserveForJson(json, memory, 2)
+  return Records.parse(parseLenientJson(quoteLongIntegers(new TextDecoder().decode(json)))).instances
 }
 
 /** Binary tensors are concatenated in input order. */

@@ -118,7 +118,8 @@ function joinAnswers(
     const names = reason === undefined && missing.get(sample)
     json += sample === 0 ? '{' : ',{'
     // Only steps have these: their time and their group.
-    for (const [name, cells] of kept) json += `${JSON.stringify(name)}:${JSON.stringify(cells[sample])},`
+    for (const [name, cells] of kept)
+      json += `${JSON.stringify(name)}:${JSON.stringify(cells[sample] ?? null)},`
     json +=
       reason === undefined ? (answers[next++] ?? '') : `"prediction":null,"reason":${JSON.stringify(reason)}`
     json += names ? `,"missing":${JSON.stringify([...names])}}` : '}'

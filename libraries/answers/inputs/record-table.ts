@@ -10,7 +10,7 @@ import { withoutCalendar } from '#data-readers/windows/calendar-columns.ts'
 import { readSeries } from '#data-readers/windows/series.ts'
 import { sumBy } from '#util/sum.ts'
 import type { ModelInterface } from '../tensors.ts'
-import { describeBadRecord, RecordFields } from './record-fields.ts'
+import { RecordFields } from './record-fields.ts'
 import type { Samples } from './samples.ts'
 import { fitToColumns } from './settings.ts'
 import { toTableSamples } from './table-samples.ts'
@@ -26,7 +26,7 @@ export async function readRecordTable(
 ): Promise<Samples> {
   const { featureColumns = [], padding = {}, rename, ...others } = stored
   const names = [...new Set([...featureColumns, ...listKeyColumns(stored)])]
-  const fields = new RecordFields(names, rename)
+  const fields = new RecordFields(names, stored)
   const rows = records.map((record) => fields.read(record))
   const present = new Set(names.filter((_, at) => rows.some((values) => values[at] !== undefined)))
   const settings = fitToColumns({ ...others, featureColumns, padding }, (name) => present.has(name))
@@ -36,22 +36,41 @@ export async function readRecordTable(
     throw new MismatchError(
       `no record has the field ${quote(lacking)}; send each row with ${keys.map(quote).join(' and ')}`,
     )
+  const problems = rows.map((values) => fields.findProblem(values))
+  // A bad record keeps its place in its series, but none of its values may reach a step.
+  const objects = rows.map((values, row) =>
+    Object.fromEntries(
+      names.flatMap((name, at) =>
+        values[at] === undefined || (problems[row] && !keys.includes(name)) ? [] : [[name, values[at]]],
+      ),
+    ),
+  )
+  objects[0] = { ...buildEmptyRecord(settings), ...objects[0] }
+  const source = new RecordSource(
+    Buffer.from(objects.map((each) => JSON.stringify(each)).join('\n')),
+    settings,
+  )
+  const table = (await readSeries(source, { ...settings, inferableColumns: [] })).rows as TracedRows
+  const { reasons } = table.trace
+  for (const [row, problem] of problems.entries()) if (problem !== undefined) reasons.set(row, problem)
+  const samples = toTableSamples(table, settings, inputs, 'instances')
+  return table.steps ? withBadRecords(samples, reasons) : samples
+}
+
+/** The reader must find every column in the first record. An empty text is no reading, whereas null is a bad one. */
+function buildEmptyRecord(settings: Settings): Record<string, unknown> {
+  const { padding = {}, featureSizes = {} } = settings
   const masks = Object.values(padding).map(({ mask }) => mask)
   const sent = (withoutCalendar(settings).featureColumns ?? []).filter((name) => !masks.includes(name))
-  // The reader must find every column, so the first record states even those that it lacks.
-  const empty = Object.fromEntries(sent.map((name) => [name, null]))
-  const lines = rows.map((values, row) => {
-    const entries = names.flatMap((name, at) => (values[at] === undefined ? [] : [[name, values[at]]]))
-    return JSON.stringify({ ...(row === 0 && empty), ...Object.fromEntries(entries) })
-  })
-  const source = new RecordSource(Buffer.from(lines.join('\n')), settings)
-  const { rows: table } = await readSeries(source, { ...settings, inferableColumns: [] })
-  const { trace } = table as TracedRows
-  for (const [row, values] of rows.entries()) {
-    const problem = describeBadRecord(values, names)
-    if (problem !== undefined) trace.reasons.set(row, problem)
-  }
-  return toTableSamples(table as TracedRows, settings, inputs, 'instances')
+  return Object.fromEntries(sent.map((name) => [name, Object.hasOwn(featureSizes, name) ? null : '']))
+}
+
+/** An unusable record belongs to no step, so it gets an answer of its own, after those of the steps. */
+function withBadRecords(steps: Samples, ofRecords: ReadonlyMap<number, string>): Samples {
+  const sorted = [...ofRecords].sort(([one], [other]) => one - other)
+  for (const [at, [row, reason]] of sorted.entries())
+    steps.reasons.set(steps.count + at, `instances[${row}]: ${reason}`)
+  return { ...steps, count: steps.count + sorted.length }
 }
 
 class RecordSource extends TracedSource {

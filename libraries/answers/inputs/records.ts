@@ -6,7 +6,7 @@ import { ReadingColumns } from '#data-readers/windows/reading-columns.ts'
 import { pickRows } from '#data-readers/windows/select.ts'
 import { memoize } from '#util/memoize.ts'
 import type { ModelInterface, TensorDescription } from '../tensors.ts'
-import { describeBadRecord, RecordFields } from './record-fields.ts'
+import { RecordFields } from './record-fields.ts'
 import { readRecordTable } from './record-table.ts'
 import type { Samples } from './samples.ts'
 import { isSeries, resolveSettings } from './settings.ts'
@@ -54,7 +54,7 @@ class RowReader {
     this.#settings = settings
     this.#input = input
     this.#names = names
-    this.#fields = new RecordFields(names, settings.rename)
+    this.#fields = new RecordFields(names, settings)
     this.#roles = assignRoles(names, { places, keyColumns: [] }, settings).features
     this.#converter = settings.columns && new ReadingColumns(names, [], settings)
   }
@@ -67,7 +67,7 @@ class RowReader {
     const cells = new TypedCells(this.#settings, 'row', new Set())
     for (let row = 0; row < records.length; row++) {
       const values = this.#fields.read(records[row])
-      const problem = describeBadRecord(values, this.#names)
+      const problem = this.#fields.findProblem(values)
       if (problem === undefined) this.#readRow(values, cells, features, row)
       else reasons.set(row, problem)
     }

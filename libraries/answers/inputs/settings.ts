@@ -90,9 +90,8 @@ function findKeys(settings: DatasetConfiguration, has: Has): { isKeyed: boolean;
   const { time, groupBy = [], featureColumns } = settings
   // A model that names no columns would take the time and the group for inputs.
   const isKeyed = isSeries(settings) || (!featureColumns && (!time || has(time.column)))
-  // Series that share a table have equal times, and no window spans those. Without times, nothing would show it.
-  const groups = isKeyed ? groupBy.filter((name) => has(name) || (!time && isSeries(settings))) : []
-  return { isKeyed, groups }
+  // Nothing else would show that a table holds several series, so a series always needs its group.
+  return { isKeyed, groups: isKeyed ? groupBy.filter((name) => isSeries(settings) || has(name)) : [] }
 }
 
 function derivesCalendar({ time, calendar, featureColumns }: DatasetConfiguration, has: Has): boolean {
