@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import type { OutputFile } from '#federation/coordinator/compiler.ts'
 import { collectLargeGarbage } from '#util/process/memory.ts'
 import { isFloatDtype } from '#util/safetensors/floats.ts'
-import { descriptionIn } from '#training/data/data-description.ts'
+import { descriptionIn, withDescription } from '#training/data/data-description.ts'
 import { prepareForServing } from '#training/data/data.ts'
 import { hasOnlyPlaceholders, withScalesOf } from '#training/data/imported-scales.ts'
 import { ModelError } from '#training/errors.ts'
@@ -46,7 +46,7 @@ async function admitSafetensors(path: string, data: string): Promise<CompilerRes
 
 /** Returns undefined if the file is served as it is. */
 async function rewriteForServing(
-  { model: path, data, form, scalesFrom }: CompilerJob & { kind: 'admit' },
+  { model: path, data, form, stable }: CompilerJob & { kind: 'admit' },
   output: WriteOutput,
 ): Promise<OutputFile | undefined> {
   const source = await readFile(path)
@@ -54,11 +54,21 @@ async function rewriteForServing(
   // Explains an invalid file, unless the data settings do.
   if (data === '') assertLoadable(onnx)
   let prepared = prepareForServing(onnx, data)
-  if (scalesFrom !== undefined && hasOnlyPlaceholders(prepared, data))
-    prepared = withScalesOf(await readFile(scalesFrom), prepared, data)
+  if (stable && data !== '')
+    prepared = inherit(prepared, await readFile(stable.path), data, stable.givesScales)
   // An ONNX file's own claim to a .tflite form is never trusted: it may have been edited since.
   const version = await withQuantizedForm(withTfliteForm(prepared), form)
   return version === source ? undefined : output(version)
+}
+
+/** The new file takes the same input as the stable version, so applications can go on sending the same raw values. */
+function inherit(file: Uint8Array, stable: Uint8Array, data: string, takesScales: boolean): Uint8Array {
+  const scaled = takesScales && hasOnlyPlaceholders(file, data) ? withScalesOf(stable, file, data) : file
+  const own = descriptionIn(file)
+  const reading = descriptionIn(stable)?.reading
+  return own?.reading === undefined && reading !== undefined
+    ? withDescription(scaled, { ...own, reading })
+    : scaled
 }
 
 /** Admission checks only that nodes can serve the model. Compilation reports whether a campaign can train it. */

@@ -52,8 +52,8 @@ export function startModelCompiler({ onWarning, ...options }: ModelCompilerOptio
     get memoryBytes() {
       return jobs.memoryBytes
     },
-    admit: async (model, signal, data, { scalesFrom, ...form } = {}) =>
-      jobs.run<'admit'>({ kind: 'admit', model, data: data ?? '', form, scalesFrom }, signal),
+    admit: async (model, signal, data, { stable, ...form } = {}) =>
+      jobs.run<'admit'>({ kind: 'admit', model, data: data ?? '', form, stable }, signal),
     inspect: async (model, data, signal) => jobs.run<'inspect'>({ kind: 'inspect', model, data }, signal),
     compare: async (parts, signal) => jobs.run<'compare'>({ kind: 'compare', ...parts }, signal),
     compile: async (model, settings, signal) => {

@@ -1,5 +1,6 @@
 // Messages between the hub and its compiler worker process.
 import type {
+  AdmissionSettings,
   AdmissionResult,
   CompareParts,
   Comparison,
@@ -33,7 +34,7 @@ export type CompilerJob =
       readonly model: string
       readonly data: string
       readonly form?: FormSettings | undefined
-      readonly scalesFrom?: string | undefined
+      readonly stable?: AdmissionSettings['stable']
     }
   | { readonly kind: 'inspect'; readonly model: string; readonly data: string }
   | { readonly kind: 'compile'; readonly model: string; readonly settings: CompileSettings }

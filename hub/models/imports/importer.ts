@@ -146,11 +146,11 @@ async function checkFile(
   const { file, signal, scaling } = request
   const { data } = model.plan
   const stable = model.base ?? model.latest
-  const scalesFrom = stable && scaling === 'Current' ? blobs.path(stable.digest) : undefined
+  const inherited = stable && { path: blobs.path(stable.digest), givesScales: scaling === 'Current' }
   // A version may be pruned while a job waits.
   const unpin = stable && blobs.pin(stable)
   const admitting = withFormSettings(blobs, model, async (form) =>
-    compiler.admit(blobs.path(file.digest), signal, data, { ...form, scalesFrom }),
+    compiler.admit(blobs.path(file.digest), signal, data, { ...form, stable: inherited }),
   )
   const { parameterCount, described, untrained: found } = await raceAbort(admitting, signal).finally(unpin)
   const admitted = described ? await keep(described) : file

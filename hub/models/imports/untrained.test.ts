@@ -11,7 +11,8 @@ import type { Scaling } from '#federation/artifact/untrained.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import type { CheckedModelPlan } from '#federation/coordinator/plan/plan.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
-import { prepareForServing, withLearnedScales } from '#training/data/data.ts'
+import { descriptionIn } from '#training/data/data-description.ts'
+import { prepareForServing, withCampaignSettings, withLearnedScales } from '#training/data/data.ts'
 import { readStoredScales } from '#training/data/stored-scales.ts'
 import { modelBytes, node, weight } from '#training/testdata/models.ts'
 import { admit } from '../../compiler/admit.ts'
@@ -58,8 +59,8 @@ async function open(source = ownFile()) {
   const output = () => createOutputWriter(join(root, randomUUID()))
   const compiler: ModelCompiler = {
     ...tinyCompiler,
-    admit: async (model, _signal, data = '', { scalesFrom } = {}) =>
-      admit({ kind: 'admit', model, data, scalesFrom }, output()),
+    admit: async (model, _signal, data = '', { stable } = {}) =>
+      admit({ kind: 'admit', model, data, stable }, output()),
     compare: async (parts) => compare(parts, output()),
     inspect: async (model, data) => inspect({ model, data }),
   }
@@ -125,6 +126,18 @@ it('rejects a file without scales for a trained model, until it is told which on
     { center: 4, width: 2 },
   ])
 })
+
+it.each(['Current', 'None'] as const)(
+  'keeps the settings for raw values for a file with the scaling %s',
+  async (scaling) => {
+    const reading = { formatVersion: 1, dataset: { missing: [-9999] } }
+    const { apply, push, blobs } = await open(
+      withCampaignSettings(TRAINED, { reading: JSON.stringify(reading) }),
+    )
+    const { digest } = await push(await apply(), scaling)
+    expect(descriptionIn(await blobs.read(digest))?.reading).toEqual(reading)
+  },
+)
 
 it('serves a file that takes raw values, and then has no scales to give', async () => {
   const { apply, push } = await open(TRAINED)

@@ -101,8 +101,8 @@ export interface AdmissionResult {
 }
 
 export interface AdmissionSettings extends FormSettings {
-  /** The version whose learned scales the model gets, if it has none. */
-  readonly scalesFrom?: string | undefined
+  /** The version whose settings for raw values the model gets if it has none, and its learned scales if asked. */
+  readonly stable?: { readonly path: string; readonly givesScales: boolean } | undefined
 }
 
 /** Models and parameters are passed as paths of immutable files. The signal aborts running and queued jobs. */
