@@ -37,7 +37,7 @@ export function listModelNotes(model: ModelDescription, campaigns: Campaigns): s
       `that correction is a guess, and can be off by half; to measure it, a campaign needs the class counts of most nodes, ${MIN_MEASURED_CASES} held-out samples of each class, and more than a refit's 1 %`,
     isWeighted &&
       !classWeights &&
-      'the folder has a campaign with training.classWeights, but the model does not store them, so its probabilities overstate a rare class; for real ones, train it in a new campaign without training.storeClassWeights: false',
+      'the folder has a campaign with training.classWeights, but the model does not store them; if that campaign trained it, its probabilities overstate a rare class; for real ones, train it in a new campaign without training.storeClassWeights: false',
     types.some(Boolean) &&
       `the folder has a campaign with personalization; its file is the global model${types.includes('LocalParameters') ? ', whose local parameters are untrained' : ''}, and only agents serve the personal ones`,
   ].flatMap((note) => (note ? [note] : []))

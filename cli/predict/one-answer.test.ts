@@ -90,7 +90,7 @@ const wear = withClassWeights(buildVersion(linearModel(5, 3), WEAR, PLANT), {
 })
 
 it("answers rows with gaps, codes and new categories alike, by every way from training's reader on", async () => {
-  await agent.add('wear', wear, {}, digestConversions([HEAT]))
+  await agent.add('wear', wear, {}, digestConversions({ columns: [HEAT] }))
   const session = await Session.load(wear.slice())
   const value = (usual: fc.Arbitrary<number>) => fc.oneof(usual, usual, fc.constantFrom(null, -9999, 'ERR'))
   const row = fc.record({
@@ -223,13 +223,13 @@ describe('a record', () => {
     {
       node: 'has others',
       model: wear,
-      conversions: digestConversions([{ ...HEAT, scale: 2 }]),
+      conversions: digestConversions({ columns: [{ ...HEAT, scale: 2 }] }),
       text: 'converts heat',
     },
     {
       node: 'is in one of two profiles that differ',
       model: buildVersion(linearModel(5, 3), WEAR, PLANT, {}),
-      conversions: digestConversions([HEAT]),
+      conversions: digestConversions({ columns: [HEAT] }),
       text: 'differ in the conversion of heat',
     },
   ])('is refused if the node $node, but a tensor is not', async ({ model, conversions, text }) => {

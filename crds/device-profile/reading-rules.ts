@@ -62,7 +62,7 @@ const Column = z
       .number()
       .optional()
       .describe(
-        'Factor by which each number is multiplied, such as to convert it to the unit that other nodes use. Agents do not apply it to inference requests, so clients must send converted values. Default: 1.',
+        'Factor by which each number is multiplied, such as to convert it to the unit that other nodes use. Agents apply it to the records of a request, but a tensor must hold converted values. Default: 1.',
       ),
     offset: z.number().optional().describe('Added after scaling. Default: 0.'),
     ...BAD_READING_FIELDS,

@@ -724,7 +724,7 @@ spec:
                                 - text
                             scale:
                               description: "Factor by which each number is multiplied, such as to convert it to the unit that other nodes
-                                use. Agents do not apply it to inference requests, so clients must send
+                                use. Agents apply it to the records of a request, but a tensor must hold
                                 converted values. Default: 1."
                               type: number
                             offset:

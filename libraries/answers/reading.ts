@@ -27,6 +27,8 @@ export const Reading = z.object({
   formatVersion: z.literal(FORMAT_VERSION),
   /** Fields of a data set. The readers validate those that are not listed here. */
   dataset: z.looseObject({ missing: z.array(Cell).optional(), columns: z.array(ColumnRules).optional() }),
+  /** The name of the campaign's data set, if a column is converted. Another data set may be in other units. */
+  datasetName: z.string().optional(),
   /** The EdgeModel's longest gap within a window. */
   maximumGapSeconds: z.number().optional(),
   /** Set if no settings fit all of the campaign's nodes. Only converted values can then be scored. */
@@ -50,11 +52,14 @@ export const isConverted = ({ values, scale, offset }: StoredRules): boolean =>
   (values ?? scale ?? offset) !== undefined
 
 /**
- * Identifies how the named columns are converted, so that an agent can tell whether its node's raw values mean the same
+ * Identifies how a data set converts the named columns, so that an agent can tell whether its node's raw values mean the same
  * as those that a version was trained on. Undefined if none of them is converted.
  */
 export function digestConversions(
-  rules: readonly StoredRules[] = [],
+  {
+    name: dataset,
+    columns: rules = [],
+  }: { readonly name?: string | undefined; readonly columns?: readonly StoredRules[] | undefined },
   names?: readonly string[],
 ): string | undefined {
   const converted = rules.filter((each) => isConverted(each) && (names?.includes(each.name) ?? true))
@@ -63,5 +68,5 @@ export function digestConversions(
     name,
     { values: Object.fromEntries(values.map(({ text, value }) => [text, String(value)])), scale, offset },
   ])
-  return computeDigest(Buffer.from(toSortedJson(Object.fromEntries(entries)))).slice(-16)
+  return computeDigest(Buffer.from(toSortedJson([dataset ?? '', Object.fromEntries(entries)]))).slice(-16)
 }

@@ -10,7 +10,10 @@ const NODES = ['west', 'east'].map((plant) => aNode(plant, { labels: { plant } }
 const TENTHS = { name: 'temp', scale: 0.1 }
 
 const toProfile = (plant: string, ...columns: object[]) =>
-  ({ nodeSelector: { matchLabels: { plant } }, datasets: [{ columns }] }) as unknown as DeviceProfileSpec
+  ({
+    nodeSelector: { matchLabels: { plant } },
+    datasets: [{ name: 'pumps', columns }],
+  }) as unknown as DeviceProfileSpec
 
 it("lists the nodes whose profiles convert the model's columns", () => {
   const west = toProfile(
@@ -20,7 +23,10 @@ it("lists the nodes whose profiles convert the model's columns", () => {
   )
   const east = toProfile('east', { name: 'unused', scale: 2 })
   expect(planConversions(MODEL, [west, east], NODES)).toEqual({
-    conversions: { digests: { west: digestConversions([TENTHS]) } },
+    conversions: { digests: { west: digestConversions({ name: 'pumps', columns: [TENTHS] }) } },
   })
   expect(planConversions(MODEL, [east], NODES)).toEqual({})
+  expect(JSON.stringify(planConversions(MODEL, [west], NODES))).not.toContain(
+    digestConversions({ name: 'fans', columns: [TENTHS] }),
+  )
 })

@@ -16,7 +16,7 @@ export function planConversions(
   const converting = profiles
     .map((spec) => ({
       spec,
-      own: spec.datasets.flatMap(({ columns }) => digestConversions(columns, names) ?? []),
+      own: spec.datasets.flatMap((dataset) => digestConversions(dataset, names) ?? []),
     }))
     .filter(({ own }) => own.length > 0)
   if (converting.length === 0) return {}

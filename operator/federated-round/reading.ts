@@ -27,7 +27,9 @@ export function planReading({ campaign, model, profiles, missingProfiles }: Obse
   if (offers.length === 0) return undefined
   const datasets = offers.map(({ dataset }) => dataset)
   const hasSites = offers.some((offer) => offer.hasSites)
-  return toSortedJson(mergeDatasets(datasets, hasSites))
+  const reading = mergeDatasets(datasets, hasSites)
+  const datasetName = reading.dataset.columns?.some(isConverted) ? campaign.spec.dataset : undefined
+  return toSortedJson({ ...reading, datasetName })
 }
 
 /** @param hasSites a site's owner may convert values too, and the center does not learn how */
@@ -36,7 +38,8 @@ export function mergeDatasets(datasets: readonly NodeDataset[], hasSites: boolea
   const byColumn = groupRules(datasets)
   const converted = [...byColumn]
     .filter(
-      ([, all]) => all.some(isConverted) && (hasSites || !agree(all, (one) => digestConversions([one]))),
+      ([, all]) =>
+        all.some(isConverted) && (hasSites || !agree(all, (one) => digestConversions({ columns: [one] }))),
     )
     .map(([name]) => name)
   const missing = [...new Set(datasets.flatMap((dataset) => dataset.missing ?? []))]

@@ -58,14 +58,20 @@ const blamesSample = (error: unknown): boolean =>
   error instanceof InvalidTensorError || (error instanceof HttpError && error.status === 400)
 
 const describeNeeds = memoize(({ inputs, data }: ModelInterface) => {
-  const { conflict, dataset } = getReading(data) ?? {}
-  const converted = dataset?.columns?.filter(isConverted).map(({ name }) => name) ?? []
+  const { conflict, dataset, datasetName: name } = getReading(data) ?? {}
+  const converted = dataset?.columns?.filter(isConverted).map((rules) => rules.name) ?? []
   const hasColumns = inputs.every(({ columns }) => columns)
-  return { hasColumns, conflict, converted, digest: digestConversions(dataset?.columns) }
+  return {
+    hasColumns,
+    conflict,
+    converted,
+    name,
+    digest: digestConversions({ name, columns: dataset?.columns }),
+  }
 })
 
 function assertTakesRecords(model: ModelInterface, conversions: string): void {
-  const { hasColumns, conflict, converted, digest } = describeNeeds(model)
+  const { hasColumns, conflict, converted, name, digest } = describeNeeds(model)
   if (!hasColumns)
     throw new HttpError(
       400,
@@ -76,7 +82,7 @@ function assertTakesRecords(model: ModelInterface, conversions: string): void {
   if (digest === undefined || conversions === ANY_CONVERSIONS || conversions.includes(digest)) return
   throw new HttpError(
     400,
-    `this version converts ${formatList(converted, 5)} as the DeviceProfiles of its campaign did, but no DeviceProfile of this node converts them that way, so its raw values may be in other units; add the node to such a profile, or ${SEND_TENSORS}`,
+    `this version converts ${formatList(converted, 5)} as the DeviceProfiles of its campaign did, but no DeviceProfile of this node converts them that way in a data set${name ? ` named ${name}` : ''}, so its raw values may be in other units; add the node to such a profile, or ${SEND_TENSORS}`,
   )
 }
 

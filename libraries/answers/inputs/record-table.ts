@@ -38,7 +38,7 @@ export async function readRecordTable(
     )
   const problems = rows.map((values) => fields.findProblem(values))
   // A bad record keeps its place in its series, but none of its values may reach a step.
-  const objects = rows.map((values, row) =>
+  const objects = rows.map((values, row): object =>
     Object.fromEntries(
       names.flatMap((name, at) =>
         values[at] === undefined || (problems[row] && !keys.includes(name)) ? [] : [[name, values[at]]],

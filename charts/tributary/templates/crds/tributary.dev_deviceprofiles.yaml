@@ -635,7 +635,7 @@ spec:
                               x-kubernetes-list-map-keys:
                                 - text
                             scale:
-                              description: "Factor by which each number is multiplied, such as to convert it to the unit that other nodes use. Agents do not apply it to inference requests, so clients must send converted values. Default: 1."
+                              description: "Factor by which each number is multiplied, such as to convert it to the unit that other nodes use. Agents apply it to the records of a request, but a tensor must hold converted values. Default: 1."
                               type: number
                             offset:
                               description: "Added after scaling. Default: 0."
