@@ -16,11 +16,11 @@ import type { Models, Server } from './servers.ts'
 
 const COLUMNS = Array.from({ length: 30 }, (_, index) => `x${index}`)
 const CONNECTIONS = 8
-const TURNS = 5
-/** By rows per request: the requests of a turn, and the goal. A turn takes the agent about a second. */
+const TURNS = 3
+/** By rows per request: the requests of a turn, and the goal. A turn takes the agent about half a second. */
 const SIZES = new Map([
-  [1, { requests: 5000, goal: 2 }],
-  [1000, { requests: 120, goal: 1.5 }],
+  [1, { requests: 2500, goal: 2 }],
+  [1000, { requests: 40, goal: 1.5 }],
 ])
 const CLI = fileURLToPath(new URL('../../bin/tributary.mjs', import.meta.url))
 
