@@ -22,6 +22,7 @@ const MODEL_EDITS: Edits = {
   'source.digest': [undefined, 'sha256:0'],
   'source.revision': [1, 2],
   'source.force': [false, true],
+  'source.scaling': [undefined, 'None'],
   'promotion.allowedNamespaces': [[], ['a']],
   inputs: [undefined, [{ columns: [{ name: 'a' }] }]],
   outputs: [undefined, [{ classes: ['a', 'b'] }]],

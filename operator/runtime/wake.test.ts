@@ -159,7 +159,9 @@ describe('enqueueing on changes', () => {
     (given) => {
       const { kind, name, own, campaigns } = given
       const change = () => put(kind, name, { metadata: { name, generation: 2 } })
-      expect(change()).toEqual([...campaigns.map((campaign) => `campaign city/${campaign}`), own])
+      // A model's plan lists the conversions of the profiles.
+      const models = kind === 'profiles' ? ['model city/digits'] : []
+      expect(change()).toEqual([...campaigns.map((campaign) => `campaign city/${campaign}`), ...models, own])
       expect(change()).toEqual([kind === 'profiles' ? `${own} later` : own])
     },
   )

@@ -24,7 +24,7 @@ export async function readRecordTable(
   stored: Settings,
   { inputs }: ModelInterface,
 ): Promise<Samples> {
-  const { featureColumns = [], padding = {}, rename, ...others } = stored
+  const { featureColumns = [], padding = {}, rename: _rename, ...others } = stored
   const names = [...new Set([...featureColumns, ...listKeyColumns(stored)])]
   const fields = new RecordFields(names, stored)
   const rows = records.map((record) => fields.read(record))

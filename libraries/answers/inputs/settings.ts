@@ -73,7 +73,7 @@ type Has = (name: string) => boolean
 /** Leaves out the settings that would demand a column which the model can do without. */
 export function fitToColumns(given: DatasetConfiguration, has: Has): DatasetConfiguration {
   const wide = given.longForm && !has(given.longForm.tagColumn) ? toWideForm(given) : given
-  const { time, groupBy, calendar, where = {}, ...others } = wide
+  const { time, groupBy: _groupBy, calendar, where = {}, ...others } = wide
   const { isKeyed, groups } = findKeys(wide, has)
   const derives = derivesCalendar(wide, has)
   const filters = Object.entries(where).filter(([name]) => has(name))

@@ -62,7 +62,11 @@ it.each([
 describe('zone whose profile is being replaced', () => {
   it('keeps its controller during a round', () => {
     const { actions, status } = without(MISSING, Phase.COLLECTING)
-    expect(actions).toEqual(without({}, Phase.COLLECTING).actions)
+    // Without settings for raw values in the plan, the hub keeps those that it has.
+    const expected = without({}, Phase.COLLECTING).actions.map((action) =>
+      action.kind === 'applyCampaign' ? { ...action, plan: { ...action.plan, reading: undefined } } : action,
+    )
+    expect(actions).toEqual(expected)
     expect(status?.tiers).toEqual(without({}, Phase.COLLECTING).status?.tiers)
   })
 
