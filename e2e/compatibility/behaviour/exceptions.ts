@@ -11,4 +11,10 @@ export interface Exception {
   readonly isRejected?: true
 }
 
-export const EXCEPTIONS: readonly Exception[] = []
+const MORE_OUTPUTS = 'The metadata lists that output and `predict`'
+
+export const EXCEPTIONS: readonly Exception[] = [
+  { kind: 'models', name: 'described', changelog: MORE_OUTPUTS },
+  { kind: 'models', name: 'described-with-loss', changelog: MORE_OUTPUTS },
+  { kind: 'requests', name: 'GET /v2/models/described', changelog: MORE_OUTPUTS },
+]
