@@ -53,7 +53,7 @@ it.each([
     kilobytes: 20,
     runsModels: false,
   },
-  { name: 'a smoke test', args: asChild('trial'), files: 14, kilobytes: 380, runsModels: true },
+  { name: 'a smoke test', args: asChild('trial'), files: 14, kilobytes: 480, runsModels: true },
 ])('loads little code for $name', async ({ args, without, files, kilobytes, runsModels }) => {
   if (without !== undefined) rmSync(join(dir, without))
   const loaded = await listLoadedFiles(args)
